@@ -102,6 +102,11 @@ impl Session {
         self.shell.host.as_deref()
     }
 
+    /// Whether the last command returned a one-line description of its effect, and not output.
+    pub(crate) const fn has_confirmed(&self) -> bool {
+        self.shell.has_confirmed
+    }
+
     /// The exit status of the last command.
     pub(crate) const fn exit_status(&self) -> u8 {
         self.shell.status

@@ -172,6 +172,7 @@ impl<'a> Machine<'a> {
         let Some(mut failure) = self.failures.first().map(|it| it.problem.clone()) else {
             let sentence = self.sentence.map(|it| self.state.secrets.mask(&it));
             let sentence = sentence.filter(|it| format!("{it}\n") == output);
+            self.state.has_confirmed = sentence.is_some() && output.lines().count() == 1;
             return Ok(sentence.unwrap_or(output));
         };
         failure = self.masked(failure);

@@ -42,7 +42,7 @@ impl Run {
         let reply = match prompt::execute(self, line) {
             part @ (Msg::Lesson(_) | Msg::Console(_) | Msg::FrontEnd(_)) => part,
             Msg::HelpOn(search) => {
-                ConsoleMsg::Reply(Box::new(Msg::Answered(Ok(self.help(&search)))), None).into()
+                ConsoleMsg::Reply(Box::new(Msg::Printed(self.help(&search))), None).into()
             }
             msg => ConsoleMsg::Reply(Box::new(msg), self.watch_status()).into(),
         };

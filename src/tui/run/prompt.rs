@@ -156,8 +156,8 @@ fn run_line(run: &mut Run, line: Line, input: &str) -> Msg {
                 }
                 prompt::explain(problem, input, run.session.names(), &run.modes())
             };
-            let result = run_in_shell(run, input);
-            Msg::Answered(result.map_err(|problem| Trouble::of(explain(problem, run))))
+            run_in_shell(run, input)
+                .unwrap_or_else(|problem| Msg::Answered(Err(Trouble::of(explain(problem, run)))))
         }
     }
 }
@@ -204,26 +204,30 @@ fn follow_logs(run: &mut Run, command: LogsCommand) -> String {
 }
 
 /// Hands an input to the session, and returns what to show.
-fn run_in_shell(run: &mut Run, text: &str) -> Result<String, CommandProblem> {
+fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, CommandProblem> {
     let result = run.session.command(text);
     // Process the command's immediate events, so that they show in a paused run too.
     move_session(run, |session| {
         let _reached = session.advance_to(session.now(), u64::MAX);
     });
     let is_watched = run.session.watch().is_some();
-    match (result, run.session.partial_output()) {
+    let status = run.session.exit_status();
+    Ok(match (result, run.session.partial_output()) {
         // Left at the prompt, the input would invite repeating the commands that did run.
-        (Err(_), Some(output)) => Ok(output.to_owned()),
-        (Err(problem), None) if is_watched => Ok(format!("error: {problem}\n")),
-        (Ok(output), _) if output.is_empty() && is_watched => Ok(watch::NO_OUTPUT.to_owned()),
-        (Ok(output), _) if is_watched => Ok(format!("{}\n", output.trim_end())),
-        (Ok(output), _) if output.is_empty() && run.session.exit_status() != 0 => Ok(format!(
-            "no output; exit status {}",
-            run.session.exit_status()
-        )),
-        (Ok(output), _) if output.is_empty() && text.contains('|') && !text.contains('>') => {
-            Ok("no output".to_owned())
+        (Err(_), Some(output)) => Msg::Printed(output.to_owned()),
+        (Err(problem), None) if is_watched => Msg::Printed(format!("error: {problem}\n")),
+        (Err(problem), None) => return Err(problem),
+        (Ok(output), _) if output.is_empty() && is_watched => {
+            Msg::Printed(watch::NO_OUTPUT.to_owned())
         }
-        (result, _) => result,
-    }
+        (Ok(output), _) if is_watched => Msg::Printed(format!("{}\n", output.trim_end())),
+        (Ok(output), _) if output.is_empty() && status != 0 => {
+            Msg::Answered(Ok(format!("no output; exit status {status}")))
+        }
+        (Ok(output), _) if output.is_empty() && text.contains('|') && !text.contains('>') => {
+            Msg::Answered(Ok("no output".to_owned()))
+        }
+        (Ok(text), _) if run.session.has_confirmed() => Msg::Answered(Ok(text)),
+        (Ok(output), _) => Msg::Printed(output),
+    })
 }

@@ -11,9 +11,11 @@ use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::Layer;
 use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;
+use crate::tui::state::sheet::Sheet;
 use crate::tui::style::text;
 
 const AREA: Rect = Rect::new(0, 0, 120, 36);
@@ -158,4 +160,18 @@ fn steps_of_one_setting_apply_at_once_and_replace_each_other() {
 
     press(&mut run, &[Char('u')]);
     assert_eq!(run.session.digest(), direct(6).session.digest());
+}
+
+#[test]
+fn output_opens_a_sheet_even_without_a_line_break_and_a_confirmation_does_not() {
+    let mut run = direct(2);
+    submit(&mut run, "printf abc");
+    assert_eq!(
+        run.model.layer,
+        Layer::Sheet(Sheet::Output("abc".to_owned()))
+    );
+
+    submit(&mut run, "broker kill 2");
+    assert_eq!(run.model.layer, Layer::None);
+    assert!(run.model.footer.notice.is_some());
 }

@@ -189,8 +189,10 @@ pub enum Msg {
     Branched(Branched),
     /// The terminal was resized.
     Resized,
-    /// The output or error of a command.
+    /// The one-line confirmation or the error of a command.
     Answered(Result<String, Trouble>),
+    /// The output of a tool.
+    Printed(String),
     /// The completions of the word before the cursor.
     Completed(Completion),
     /// The causal chains that answer a why question.

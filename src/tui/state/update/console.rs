@@ -107,7 +107,9 @@ fn show_reply(model: &mut Model, reply: Msg, watch: Option<String>) {
     let console = model.console.get_or_insert_default();
     match reply {
         Msg::Answered(Err(error)) | Msg::Refused(error) => console.push_error(error),
-        Msg::Answered(Ok(text)) | Msg::Hinted(text) if model.dialog.is_none() => {
+        Msg::Answered(Ok(text)) | Msg::Printed(text) | Msg::Hinted(text)
+            if model.dialog.is_none() =>
+        {
             console.push(Kind::Output, text);
             console.watch = watch;
         }

@@ -101,6 +101,7 @@ pub(super) fn is_key(msg: &Msg) -> bool {
             | Msg::Branched(_)
             | Msg::Resized
             | Msg::Answered(_)
+            | Msg::Printed(_)
             | Msg::Completed(_)
             | Msg::Explained(_)
             | Msg::Restarted(_)
@@ -317,17 +318,10 @@ fn handle_response(model: &mut Model, msg: Msg) {
         Msg::Advanced(advanced) => advance(model, advanced),
         Msg::Branched(branched) => branch(model, branched),
         Msg::Sought(sought) => seek(model, sought),
-        // Multi-line output opens a sheet.
-        Msg::Answered(Ok(output)) if output.contains('\n') => model.open(Sheet::Output(output)),
-        Msg::Answered(Ok(mut message)) => {
-            model.prompt.clear();
-            // A tool that prints nothing has succeeded.
-            if message.is_empty() {
-                message.push_str("done");
-            }
-            model.layer = Layer::None;
-            model.footer.notice = Some(Notice::Done(message));
-        }
+        // A tool that prints nothing has succeeded.
+        Msg::Printed(output) if output.is_empty() => confirm(model, "done".to_owned()),
+        Msg::Printed(output) => model.open(Sheet::Output(output)),
+        Msg::Answered(Ok(text)) => confirm(model, text),
         Msg::Answered(Err(error)) if model.layer == Layer::Prompt => {
             model.prompt.trouble = Some(error);
         }
@@ -353,6 +347,12 @@ fn handle_response(model: &mut Model, msg: Msg) {
         }
         _ => {}
     }
+}
+
+fn confirm(model: &mut Model, text: String) {
+    model.prompt.clear();
+    model.layer = Layer::None;
+    model.footer.notice = Some(Notice::Done(text));
 }
 
 /// Resets the model for a restarted run, keeping the focus, zoom and speed.

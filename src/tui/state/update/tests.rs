@@ -177,7 +177,7 @@ fn a_failed_command_stays_in_the_prompt_and_a_successful_one_is_confirmed() {
     send(&mut model, [Msg::FocusNext]);
     assert_eq!(model.footer.notice, None);
     let printed = "Topic: events\n\tPartition: 0\n".to_owned();
-    send(&mut model, [Msg::Answered(Ok(printed.clone()))]);
+    send(&mut model, [Msg::Printed(printed.clone())]);
     assert_eq!(model.layer, Layer::Sheet(Sheet::Output(printed)));
 }
 
