@@ -1,7 +1,7 @@
 //! The terminal UI: a live dashboard of one simulation session, and the scenario picker.
 //!
 //! It follows ratatui's model-update-draw pattern. `keys` turns input into messages,
-//! `state::update` applies them to the [`model::Model`], [`run`] does the work that needs the
+//! `state::update` applies them to the `Model`, [`run`] does the work that needs the
 //! session, and `render` draws the [`panel`]s, which read a [`scene`]. `frontend` has the event
 //! loops, which await input at one point and handle it synchronously on one thread.
 //!
@@ -15,14 +15,14 @@
 pub(crate) mod cue;
 pub mod frontend;
 pub mod keys;
-pub(crate) mod layout;
+mod layout;
 pub mod panel;
 pub mod render;
 pub mod run;
 pub mod scene;
 pub mod state;
 pub mod style;
-pub mod widget;
+mod widget;
 
 pub(crate) use frontend::launch::Launch;
 pub use frontend::launch::{Exit, Outcome, Start};

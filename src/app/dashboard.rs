@@ -87,8 +87,10 @@ pub(crate) fn browse(
         config_file: config_file.as_deref(),
     };
     let save_demo = |log: &_, run: &_, file: &_| saved::save(log, run, file, invocation);
-    let mut launch = Launch {
+    let launch = Launch {
         settings: screen.settings()?,
+        checklist: extras.checklist,
+        lesson: extras.lesson,
         speed: screen.speed.map_or(
             if is_watched { Speed::REAL } else { Speed::Max },
             Speed::nearest,
@@ -105,11 +107,7 @@ pub(crate) fn browse(
         save_demo: Some(&save_demo),
         save_screenshot: Some(crate::app::screenshot::save),
     };
-    if let Some(checklist) = extras.checklist {
-        checklist.attach(&mut launch.settings);
-    }
-    let is_lesson = extras.lesson.is_some();
-    launch.settings.lesson = extras.lesson;
+    let is_lesson = launch.lesson.is_some();
     PANIC_LOG.call_once(|| launch.state.log_panics());
     let (outcome, activity) = match start {
         Start::Run(session) if screen.is_plain() || (is_lesson && !has_terminal()) => {

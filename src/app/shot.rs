@@ -24,12 +24,11 @@ use crate::scenario::{Overrides, Scenario};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
-use crate::tui::state::model::Origin;
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::msg::parts::{FrontEndMsg, PanesMsg};
 use crate::tui::state::pace::Speed;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::view::{View, named};
 
 /// Save a dashboard screenshot as SVG, PNG, ANSI or text.
@@ -193,8 +192,7 @@ fn start(scenario: Scenario, settings: Settings) -> Run {
         Memory::ForwardsOnly
     };
     let session = Session::open(scenario, memory);
-    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
-    run.send(FrontEndMsg::UseDirectControls);
+    let run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
     run
 }
 

@@ -20,7 +20,6 @@ pub(crate) mod overview;
 use ratatui::layout::Rect;
 
 use crate::tui::state::pane::Pane;
-use overview::Usage;
 
 /// The minimum terminal width of the dashboard.
 pub const WIDTH_MIN: u16 = 80;
@@ -63,17 +62,6 @@ pub struct Slot {
     pub panes: &'static [Pane],
 }
 
-impl Slot {
-    /// The pane to show: `shared` if the slot has it, or else the slot's first.
-    pub fn shown(&self, shared: Pane) -> Pane {
-        if self.panes.contains(&shared) {
-            shared
-        } else {
-            self.panes[0]
-        }
-    }
-}
-
 /// The dashboard's layout at one terminal size.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dashboard {
@@ -97,12 +85,8 @@ pub const fn is_large_enough(area: Rect) -> bool {
     area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
 }
 
-/// Lays out header, body and footer in `area`. `divide` splits the body into slots.
-pub fn dashboard(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboard {
-    with_header(area, HEADER_LINES, divide)
-}
-
-/// [`dashboard`] with a header of this height.
+/// Lays out a header of `lines` lines, the body and the footer. `divide` splits the body into
+/// slots.
 pub(crate) fn with_header(
     area: Rect,
     lines: u16,
@@ -129,20 +113,6 @@ pub(crate) fn with_header(
         slots: divide(body),
         footer,
     }
-}
-
-/// The slots of the overview layout in `body`, with one for every pane.
-pub fn slots(body: Rect, wants: Wants) -> Vec<Slot> {
-    let mut usage = Usage::of(wants, Pane::Warnings);
-    usage.content.markers = Some(wants.lanes);
-    usage.content.partitions = wants.partitions;
-    overview::slots(body, wants, usage)
-}
-
-/// The slots of a preset, with as many rows and panes as fit. A focused pane that the preset lacks
-/// is added, and an empty pane gives its space to its neighbours.
-pub fn preset(body: Rect, wanted: &[Vec<Pane>], focus: Pane, wants: Wants) -> Vec<Slot> {
-    overview::own_slots(body, wanted, wants, Usage::of(wants, focus))
 }
 
 /// Splits a body into the panes' area and a console of `lines` lines below it, sharing a border. A
@@ -236,6 +206,28 @@ mod tests {
         playbook: 0,
     };
 
+    fn lay_out(area: Rect, wants: Wants, focus: Pane) -> Dashboard {
+        let usage = overview::Usage {
+            focus,
+            shared: Pane::Warnings,
+            doubled: None,
+            needs_summary: false,
+            content: lanes::Content {
+                has_playbook: wants.playbook > 0,
+                markers: Some(wants.lanes),
+                partitions: wants.partitions,
+                ..lanes::Content::default()
+            },
+            lanes: [None; 4],
+            log_lines: 0,
+            load_lines: wants.partitions.saturating_add(2),
+            compared: 0,
+        };
+        with_header(area, HEADER_LINES, |body| {
+            overview::slots(body, wants, usage)
+        })
+    }
+
     proptest! {
         #[test]
         fn every_slot_lies_within_the_body_and_no_interiors_overlap(
@@ -248,8 +240,7 @@ mod tests {
             let wants = Wants {
                 partitions, machines, consumers, lanes, expectations, playbook,
             };
-            let usage = Usage::of(wants, Pane::ALL[focus]);
-            let dashboard = dashboard(area, |body| overview::slots(body, wants, usage));
+            let dashboard = lay_out(area, wants, Pane::ALL[focus]);
             for slot in &dashboard.slots {
                 prop_assert_eq!(slot.outline.intersection(dashboard.body), slot.outline);
             }
@@ -278,7 +269,7 @@ mod tests {
             (400, 120),
         ] {
             let wants = Wants { lanes: 5, ..WANTS };
-            let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, wants));
+            let dashboard = lay_out(Rect::new(0, 0, width, height), wants, Pane::Warnings);
             for pane in [Pane::Fill, Pane::Wait, Pane::Partitions, Pane::Markers] {
                 let slot = dashboard
                     .slots
@@ -296,7 +287,7 @@ mod tests {
     #[test]
     fn every_pane_has_a_slot_at_every_terminal_size() {
         for (width, height) in [(80, 24), (120, 36), (200, 60)] {
-            let dashboard = dashboard(Rect::new(0, 0, width, height), |body| slots(body, WANTS));
+            let dashboard = lay_out(Rect::new(0, 0, width, height), WANTS, Pane::Warnings);
             for pane in Pane::ALL {
                 assert!(
                     dashboard

@@ -56,14 +56,9 @@ type Page = BTreeMap<String, (String, BTreeMap<String, f64>)>;
 
 pub fn compare() -> Vec<Comparison> {
     let golden = golden::of("exporter");
-    let name = "exporter".to_owned();
-    let text = SCENARIO.to_owned();
-    let loaded = scenario::open(Source::Text { name, text }, &Overrides::default())
-        .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    let mut session = Session::open(loaded, Memory::ForwardsOnly);
+    let mut sessions = BTreeMap::new();
     let mut comparisons = Vec::new();
     for (phase, seconds) in PHASES {
-        let _ = session.advance_to(SimTime::from_seconds(seconds), u64::MAX);
         for (case, real) in &golden.cases {
             let Some(target) = case.strip_prefix(&format!("{phase}/")) else {
                 continue;
@@ -75,7 +70,9 @@ pub fn compare() -> Vec<Comparison> {
                 None => ("jmx", format!("{target}/0")),
             };
             let real = recorded(real);
-            let simulated = scrape(&session, profile, &path);
+            let session = sessions.entry(profile).or_insert_with(|| open(profile));
+            let _ = session.advance_to(SimTime::from_seconds(seconds), u64::MAX);
+            let simulated = scrape(session, &path);
             let up = |page: &Option<Page>| f64::from(page.is_some());
             let comparison = Comparison::new(golden.path(case), "JMX exporter series").number(
                 "up",
@@ -204,9 +201,20 @@ fn recorded(page: &Value) -> Option<Page> {
     Some(page.as_object()?.iter().map(family).collect())
 }
 
-fn scrape(session: &Session, profile: &str, path: &str) -> Option<Page> {
-    let mut exporter = Exporter::bind(([127, 0, 0, 1], 0).into()).expect("a port");
-    exporter.profile = profile.parse().ok();
+/// The run, with the metric names of a profile.
+fn open(profile: &str) -> Session {
+    let (name, text) = ("exporter".to_owned(), SCENARIO.to_owned());
+    let overrides = Overrides {
+        set: vec![format!("prometheus.naming={profile}")],
+        ..Overrides::default()
+    };
+    let scenario = scenario::open(Source::Text { name, text }, &overrides)
+        .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
+    Session::open(scenario, Memory::ForwardsOnly)
+}
+
+fn scrape(session: &Session, path: &str) -> Option<Page> {
+    let exporter = Exporter::bind(([127, 0, 0, 1], 0).into()).expect("a port");
     exporter.publish(session);
     let mut stream = TcpStream::connect(exporter.address()).expect("it listens");
     write!(stream, "GET /metrics/{path} HTTP/1.1\r\n\r\n").expect("it reads");

@@ -4,10 +4,9 @@ use std::path::Path;
 
 use crate::app::draw;
 use crate::app::draw::record::Record;
-use crate::app::placement::ClusterOptions;
-use crate::app::placement::open_rehearsal;
 use crate::app::placement::setting::{Arranged, Setting};
 use crate::app::placement::trial::Trial;
+use crate::app::placement::{ClusterOptions, open_rehearsal};
 use crate::os::print_error;
 use crate::os::progress::supervise;
 use crate::scenario::transplant::common_briefing;

@@ -19,13 +19,12 @@ use crate::session::effects::{self, Aim, MeasuredChange, Role};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::panel::{caption, lanes};
-use crate::tui::render::scene::Scene;
 use crate::tui::run::Run;
+use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
 use crate::tui::state::model::Model;
+use crate::tui::state::msg::parts::{FrontEndMsg, PanesMsg};
 use crate::tui::state::pacing::reading_time;
-use crate::tui::state::update::front_end::FrontEndMsg;
-use crate::tui::state::update::panes::PanesMsg;
 use crate::tui::state::zoom::TimeWindow;
 
 const LENGTH_MIN: f64 = 30.0;

@@ -9,8 +9,8 @@ use crate::session::replay::findings::Findings;
 use crate::session::replay::fixes::FixVerdict;
 use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
-use crate::tui::render::scene::Scene;
 use crate::tui::run::Run;
+use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 
 /// A caption has advice only up to this length.

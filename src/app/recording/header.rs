@@ -13,11 +13,11 @@ use crate::scenario::continued;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::Run;
-use crate::tui::state::model::{Layer, Origin};
+use crate::tui::state::front_end::Origin;
+use crate::tui::state::model::Layer;
+use crate::tui::state::msg::parts::{CardMsg, FrontEndMsg};
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::settings::Settings;
-use crate::tui::state::update::end_card::CardMsg;
-use crate::tui::state::update::front_end::FrontEndMsg;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Header {
@@ -62,16 +62,16 @@ impl Header {
             Flag::OnCall => attempt.mode == Mode::Operator,
             Flag::Practice => attempt.mode == Mode::Practice && attempt.replay.is_some(),
             Flag::Unnamed => attempt.alias.is_some(),
-            Flag::Picker => model.origin == Origin::Picker,
-            Flag::EndCard => model.view().opens_end_card,
-            Flag::Paced => model.view().pacing.is_some(),
+            Flag::Picker => model.front_end.origin == Origin::Picker,
+            Flag::EndCard => model.front_end.opens_end_card,
+            Flag::Paced => model.playback.pacing.is_some(),
             Flag::DirectControls => model.has_direct_controls(),
             Flag::Tour => model.tour.is_some(),
-            Flag::Hints => model.view().shows_hints,
+            Flag::Hints => model.footer.shows_hints,
             Flag::Paused => !run.is_moving() && model.tour.is_none() && model.layer == Layer::None,
         };
         Self {
-            speed: model.pace.speed,
+            speed: model.playback.pace.speed,
             from: run.session.now(),
             until: run.session.scenario().origin.overrides.until,
             flags: <Flag as strum::VariantArray>::VARIANTS
@@ -116,6 +116,10 @@ impl Header {
         self.flags.contains(&flag)
     }
 
+    pub(super) fn has_direct_controls(&self) -> bool {
+        self.has(Flag::DirectControls)
+    }
+
     /// The mode, if the session is one of `kdrill rehearse`.
     pub(super) fn rehearsal(&self) -> Option<Mode> {
         self.flags.iter().find_map(|flag| match flag {
@@ -154,7 +158,6 @@ impl Header {
             match flag {
                 Flag::EndCard => run.send(CardMsg::OpenAtEnd),
                 Flag::Paced if speed == Speed::REAL => run.pace_lesson(),
-                Flag::DirectControls => run.send(FrontEndMsg::UseDirectControls),
                 Flag::Tour => run.send(FrontEndMsg::Tour),
                 Flag::Hints => run.send(FrontEndMsg::Hints),
                 Flag::Paused => run.send(FrontEndMsg::Motion(Motion::Paused)),

@@ -12,7 +12,7 @@ use crate::sim::time::SimSpan;
 use crate::text::strings::escaped;
 use crate::tui::frontend::input_log::InputLog;
 use crate::tui::run::Run;
-use crate::tui::state::model::Origin;
+use crate::tui::state::front_end::Origin;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::{Setting, Settings, Switch};
 use crate::tui::style::theme::Charset;
@@ -114,7 +114,7 @@ fn command(
             add(flag, settings.get(setting));
         }
     }
-    if settings.has_chosen_preset() && settings.view.scenario_preset.is_none() {
+    if settings.has_chosen_preset() && model.panes.layout.preset.is_none() {
         add("--preset", settings.get(Setting::Preset));
     }
     if let Some(config) = config {
@@ -136,7 +136,7 @@ fn command(
 fn arguments(first: &Run, invocation: Invocation<'_>) -> Option<String> {
     if let Some(arguments) = invocation
         .arguments
-        .filter(|_| first.model.origin == Origin::CommandLine)
+        .filter(|_| first.model.front_end.origin == Origin::CommandLine)
     {
         return Some(arguments.to_owned());
     }

@@ -27,7 +27,8 @@ use crate::session::effects::MeasuredChange;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 use crate::tui::keys::key::Key;
-use crate::tui::state::msg::{Msg, Trouble};
+use crate::tui::state::footer::Trouble;
+use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::seek::Target;
 

@@ -24,7 +24,7 @@ use crate::session::key_moment::KeyMoment;
 use crate::session::replay::findings::{Findings, PROBLEMS_MAX};
 use crate::session::replay::problem::TestedProblem;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 use steps::Step;
 

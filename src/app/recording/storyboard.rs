@@ -10,9 +10,9 @@ use super::script::Action;
 use crate::compact::Sort;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::tui::cue::{self, What};
 use crate::tui::panel::what_if::lesson_outcome;
-use crate::tui::render::cue::{self, What};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::pacing;
 

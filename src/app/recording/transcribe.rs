@@ -10,8 +10,7 @@ use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use crate::tui::frontend::input_log::{Entry, Gesture, InputLog, Kind};
 use crate::tui::run::Run;
-use crate::tui::state::model::Notice;
-use crate::tui::state::msg::Trouble;
+use crate::tui::state::footer::{Notice, Trouble};
 
 /// The longest time for which a still screen is shown.
 const PAUSE_MAX: Duration = Duration::from_secs(3);
@@ -41,7 +40,7 @@ pub(super) fn script(log: &InputLog, run: &Run, secrets: &Secrets) -> String {
         secrets,
         lines: vec![Header::of(&log.first).to_string()],
     };
-    if let Some(Notice::Done(text)) = &log.first.model.notice {
+    if let Some(Notice::Done(text)) = &log.first.model.footer.notice {
         writer.reply(&Ok(text.clone()));
     }
     let last = log.entries.iter().rposition(|it| it.kind == Kind::Other);

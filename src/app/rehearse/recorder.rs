@@ -5,7 +5,7 @@ use crate::app::recording;
 use crate::os::print_error;
 use crate::rehearsal::debrief::Debrief;
 use crate::tui::Run;
-use crate::tui::state::model::Rehearsing;
+use crate::tui::state::rehearsal::Rehearsing;
 
 pub(super) struct Recorder<'a> {
     /// The arguments that select the incident.
@@ -32,9 +32,9 @@ impl<'a> Recorder<'a> {
 
     /// Stores the run's attempt if its debrief is new.
     pub(super) fn follow(&mut self, run: &Run) {
-        let debrief = run.model.view().shift.review.as_ref();
+        let debrief = run.model.rehearsal.debrief.as_ref();
         // A debrief outlives a restart, so it does not show that this attempt is decided.
-        let is_decided = run.model.rehearsing == Rehearsing::Decided;
+        let is_decided = run.model.rehearsal.stage == Rehearsing::Decided;
         if let Some(debrief) = debrief.filter(|_| is_decided && !self.was_decided) {
             let _repeated_on_exit = recording::attempt::save(&run.session, debrief, self.arguments);
             self.add_to_history(debrief);

@@ -188,10 +188,10 @@ pub(super) fn records(account: &Account, rehearsal: &Rehearsal) -> Records {
 }
 
 pub(super) fn warnings(insight: &Insight) -> Vec<WarningLine> {
-    let warnings = insight.warnings().with_history();
-    let lines = warnings.map(|(warning, history)| WarningLine {
+    let warnings = insight.warnings().all().iter();
+    let lines = warnings.map(|warning| WarningLine {
         at: warning.first.as_seconds(),
-        text: history.periods[0].text.to_string(),
+        text: warning.history.periods[0].text.to_string(),
     });
     lines.collect()
 }

@@ -54,24 +54,6 @@ pub(crate) struct Usage {
 }
 
 impl Usage {
-    /// For the released functions, which have no run.
-    pub(super) fn of(wants: Wants, focus: Pane) -> Self {
-        Self {
-            focus,
-            shared: Warnings,
-            doubled: None,
-            needs_summary: false,
-            content: Content {
-                has_playbook: wants.playbook > 0,
-                ..Content::default()
-            },
-            lanes: [None; 4],
-            log_lines: 0,
-            load_lines: wants.partitions.saturating_add(2),
-            compared: 0,
-        }
-    }
-
     fn lanes(self, pane: Pane) -> Option<LaneRows> {
         *self.lanes.get(pane.index())?
     }

@@ -399,11 +399,6 @@ impl Header<'_> {
     }
 }
 
-/// The timeline's area in a header, between the labels of the current time and of `end`.
-pub fn timeline_area(header: Rect, end: SimTime) -> Rect {
-    between_labels(header, &end.to_string())
-}
-
 fn between_labels(header: Rect, end: &str) -> Rect {
     let beside = text::width(end) + 2;
     Rect {

@@ -32,8 +32,6 @@ pub struct Ledger<'a> {
     pub theme: &'a Theme,
     /// The account of all producers.
     pub total: Account,
-    /// Records that scenario applications hold outside of `send()` or in a local queue.
-    pub outside: u64,
     /// Records that the applications wanted to send, and have not.
     unsent: u64,
     /// Accounts by producer, if the pane is expanded or has the height to compare them.
@@ -111,8 +109,6 @@ impl<'a> Ledger<'a> {
         Self {
             theme: scene.theme(),
             total,
-            // The pane does not draw it; only the released constructor fills it in.
-            outside: 0,
             unsent: simulation.all_records_unsent().total(),
             producers,
             applications,

@@ -99,8 +99,6 @@ pub struct Partitions<'a> {
     pub cause: Option<String>,
     /// The spread of the most skewed topic, once it has enough records to judge.
     pub spread: Option<Spread>,
-    /// The hottest keys of that topic.
-    pub hottest: Vec<HotKey>,
     /// The topic and the time that `spread` covers, as a phrase.
     scope: String,
     /// Whether that topic has a hot partition.
@@ -111,17 +109,6 @@ pub struct Partitions<'a> {
     table: BarTable,
     /// The lines below them.
     footer: Vec<Line<'static>>,
-}
-
-/// A key and how often it was sent.
-#[derive(Clone, Debug, PartialEq)]
-pub struct HotKey {
-    /// The key, escaped for display.
-    pub key: String,
-    /// Its share of all records of its topic.
-    pub share: f64,
-    /// The key's partition; `None` if it goes to several.
-    pub partition: Option<u32>,
 }
 
 impl Panel for Partitions<'_> {

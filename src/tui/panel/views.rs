@@ -217,7 +217,7 @@ fn has_load_lanes(scene: &Scene<'_>) -> bool {
     has_row_lanes(scene, Pane::Partitions) && !(is_chosen && scene.compares_topics())
 }
 
-/// Whether pane 1 is expanded in a fleet. A script with indirect controls expects the flow's rows there.
+/// Whether pane 1 is expanded in a fleet. Indirect controls have the flow's rows there.
 fn has_fleet_lanes(scene: &Scene<'_>) -> bool {
     scene.is_expanded()
         && scene.model.has_direct_controls()

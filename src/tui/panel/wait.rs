@@ -122,16 +122,6 @@ fn summed(history: &[Option<Sample>], threads: f64) -> Vec<Option<Sample>> {
     history.iter().map(|it| it.map(sum)).collect()
 }
 
-/// The alert thresholds of a wait ratio; without any, the ratio at which the title warns.
-pub fn thresholds(scene: &Scene<'_>, metric: Metric) -> Vec<f64> {
-    let alerts = scene.thresholds(metric);
-    if alerts.is_empty() {
-        vec![SHARE_WARNED]
-    } else {
-        alerts
-    }
-}
-
 /// The wait ratio from which the application is noticeably slowed.
 const SHARE_WARNED: f64 = 0.1;
 /// The span over which the actual ratio is averaged.

@@ -16,11 +16,6 @@ const DIGITS_MAX: usize = 9;
 /// Cells of the arrow and the gap behind it.
 const ARROW_CELLS: usize = 2;
 
-/// All chains as lines of at most `width` cells.
-pub fn lines(theme: &Theme, chains: &[Chain], width: u16) -> Vec<Line<'static>> {
-    with_offers(theme, chains, &[], width)
-}
-
 /// The offers follow the first chain, where a small screen still shows them.
 pub(crate) fn with_offers(
     theme: &Theme,

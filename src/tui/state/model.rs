@@ -90,7 +90,7 @@ pub(crate) struct Captions {
 #[derive(Clone, Copy, Debug)]
 pub struct Tour {
     /// The caption that is shown, from 0.
-    pub(crate) index: usize,
+    pub index: usize,
     pub(crate) focus: Pane,
     pub(crate) shared: Pane,
     /// Whether the tour has paused the run, and the user has not resumed it since.

@@ -1,5 +1,5 @@
 //! The dashboard settings that have a fixed list of values, such as the theme, and the conversion
-//! of values to and from their names. Their public paths are under `settings`.
+//! of values to and from their names.
 
 use clap::ValueEnum;
 

@@ -223,14 +223,7 @@ fn a_chart_completes_its_metric_and_includes_the_past() {
         kdrill::insight::observation::metrics::path::resolve(path, session.simulation().config())
             .unwrap();
     // One sample every 100 ms from 0 to 3 s.
-    assert_eq!(
-        session
-            .insight()
-            .series(metric.released().unwrap())
-            .unwrap()
-            .len(),
-        31
-    );
+    assert_eq!(session.insight().series(metric).unwrap().len(), 31);
     assert_eq!(session.digest(), digest);
     let stage = enter(stage, ":chart off").lacks("2 Chart");
     let stage = enter(stage, ":chart").shows("requires a metric");

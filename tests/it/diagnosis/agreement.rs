@@ -11,8 +11,10 @@ use kdrill::insight::diagnosis::why::{CHAINS_MAX, Chain};
 use kdrill::sim::ids::ProducerIndex;
 use kdrill::tui::Run;
 use kdrill::tui::run::Loader;
-use kdrill::tui::state::model::{Detail, Layer, Sheet};
+use kdrill::tui::state::model::Layer;
 use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::panes::Detail;
+use kdrill::tui::state::sheet::Sheet;
 use kdrill::tui::style::text;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -97,8 +99,8 @@ static PATTERNS: std::sync::LazyLock<[[Regex; 3]; 16]> = std::sync::LazyLock::ne
 pub fn inspect(run: &mut Run, pane: Pane) -> Option<(Vec<String>, Vec<Chain>)> {
     let area = Rect::new(0, 0, 200, 50);
     let before = run.model.clone();
-    run.model.focus = pane;
-    run.model.detail = Detail::Expanded;
+    run.model.panes.focus = pane;
+    run.model.panes.detail = Detail::Expanded;
     run.measure(area);
     let mut buffer = Buffer::empty(area);
     let _cursor = run.draw(&mut buffer);
@@ -121,13 +123,13 @@ pub fn joined(chain: &Chain) -> String {
 
 /// The contradictions between the views of the first producers, and the flags that `w` ignores.
 pub fn disagreements(run: &mut Run) -> Vec<String> {
-    let followed = run.model.producer;
+    let followed = run.model.panes.producer;
     let mut found = Vec::new();
-    for producer in 0..run.model.producers.min(3) {
-        run.model.producer = producer;
+    for producer in 0..run.model.panes.producers.min(3) {
+        run.model.panes.producer = producer;
         found.extend(of_producer(run, ProducerIndex(producer as u16)));
     }
-    run.model.producer = followed;
+    run.model.panes.producer = followed;
     for pane in [
         Pane::Partitions,
         Pane::Cluster,

@@ -176,7 +176,8 @@ fn assert_fixed(sandbox: &Sandbox, case: &Case, client: &str) {
 
     let changes = [&case.raise[..], &case.fix].concat();
     let fixed = run(sandbox, "healthy.toml", &overrides(client, &changes));
-    assert_eq!(active(&fixed, &case.warning), None, "{label}");
+    let left = active(&fixed, &case.warning);
+    assert!(left.is_none(), "{label}: {left:?}");
     for other in fixed.insight().warnings().active() {
         let old = before["warnings"].as_array().expect("well-formed");
         assert!(

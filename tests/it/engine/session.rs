@@ -4,8 +4,7 @@
 use crate::support::{run_to_end, written};
 
 use kdrill::insight::diagnosis::warning::Standing;
-use kdrill::insight::observation::metrics::path;
-use kdrill::insight::observation::metrics::{Metric, PartitionMetric};
+use kdrill::insight::observation::metrics::{Metric, PartitionMetric, path};
 use kdrill::report::{Format, Report};
 use kdrill::scenario::{Overrides, Paint, Source, open};
 use kdrill::session::{Memory, Session};

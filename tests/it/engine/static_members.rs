@@ -40,7 +40,7 @@ const STATIC: &str = "config.group.instance.id = \"pod\"";
 fn members_of_one_table_get_distinct_ids_and_restart_without_a_warning() {
     let mut session = run_text(&deploy(STATIC, &generation(1)));
     assert_kept(&session);
-    assert_eq!(session.insight().warnings().all(), []);
+    assert_eq!(session.insight().warnings().all().len(), 0);
     let line = "kafka-consumer-groups.sh --describe --group readers --members";
     let output = session.command(line).unwrap();
     for member in 1..=3 {

@@ -12,8 +12,8 @@ use kdrill::scenario::{self, Overrides, Source, library};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::Run;
-use kdrill::tui::state::model::Detail;
 use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::text;
 use ratatui::buffer::Buffer;
@@ -38,12 +38,12 @@ pub fn open(name: &str, overrides: &Overrides) -> Session {
 fn lines_with_nan(run: &mut Run) -> Vec<String> {
     let area = Rect::new(0, 0, 120, 36);
     let context = format!("{} at {}", run.session.scenario().name, run.session.now());
-    let current = (run.model.focus, run.model.detail);
+    let current = (run.model.panes.focus, run.model.panes.detail);
     let expanded = Pane::ALL.iter().map(|&pane| (pane, Detail::Expanded));
     let mut found = Vec::new();
     // The current layout comes last, which restores it.
     for layout in expanded.chain([current]) {
-        (run.model.focus, run.model.detail) = layout;
+        (run.model.panes.focus, run.model.panes.detail) = layout;
         run.measure(area);
         let mut buffer = Buffer::empty(area);
         let _cursor = run.draw(&mut buffer);

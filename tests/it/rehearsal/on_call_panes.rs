@@ -12,8 +12,8 @@ use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
 use kdrill::text::number;
 use kdrill::tui::panel;
-use kdrill::tui::state::model::Detail;
 use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::panes::Detail;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -73,14 +73,14 @@ fn stage(profile: &str, size: (u16, u16)) -> Stage {
 
 fn stage_of(session: Session, size: (u16, u16)) -> Stage {
     let mut stage = Stage::new("full-buffer", size);
-    let settings = stage.run.model.settings.clone();
+    let settings = stage.run.model.preferences();
     stage.run = run_of(session, settings);
     stage
 }
 
 /// An expanded pane is a table.
 fn tables(mut stage: Stage) -> Stage {
-    stage.run.model.detail = Detail::Expanded;
+    stage.run.model.panes.detail = Detail::Expanded;
     stage
 }
 

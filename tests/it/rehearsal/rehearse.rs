@@ -15,9 +15,10 @@ use kdrill::session::{Memory, Session};
 use kdrill::sim::time::{SimSpan, SimTime};
 use kdrill::tui::Run;
 use kdrill::tui::run::Loader;
-use kdrill::tui::state::model::{Layer, Sheet};
+use kdrill::tui::state::model::Layer;
 use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::settings::Settings;
+use kdrill::tui::state::sheet::Sheet;
 use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -296,9 +297,9 @@ fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     let mut run = run_of(session, settings);
     run.go_to(SimTime::from_seconds(25));
     assert!(screen(&run).contains("faults   hidden") && !screen(&run).contains("cut"));
-    run.model.detail = kdrill::tui::state::model::Detail::Expanded;
+    run.model.panes.detail = kdrill::tui::state::panes::Detail::Expanded;
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
-    run.model.focus = kdrill::tui::state::pane::Pane::Cluster;
+    run.model.panes.focus = kdrill::tui::state::pane::Pane::Cluster;
     assert!(screen(&run).contains("2: 5 in flight"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));
     assert!(!screen(&run).contains("links down"));
@@ -306,7 +307,7 @@ fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     let load: Box<Loader<'static>> = Box::new(|_| Err(String::new()));
     run.handle(Msg::Frame(Duration::from_millis(50)), &load);
     run.handle(Msg::Close, &load);
-    run.model.detail = kdrill::tui::state::model::Detail::Expanded;
+    run.model.panes.detail = kdrill::tui::state::panes::Detail::Expanded;
     let revealed = screen(&run);
     assert_eq!(revealed.matches("2: link cut").count(), 4, "{revealed}");
 }

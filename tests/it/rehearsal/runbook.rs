@@ -348,14 +348,12 @@ fn stage(size: (u16, u16)) -> Stage {
     let words = ["kdrill", "rehearse", "--runbook", path.to_str().unwrap()];
     let matches = kdrill::cli::command().get_matches_from(words);
     let options = ChecklistOptions::from_arg_matches(matches.subcommand().unwrap().1).unwrap();
-    let mut settings = Settings::new(Colors::True, Charset::Unicode);
-    options
-        .open(true, None)
-        .unwrap()
-        .unwrap()
-        .attach(&mut settings);
+    let settings = Settings::new(Colors::True, Charset::Unicode);
+    let checklist = options.open(true, None).unwrap().unwrap();
     let scenario = written(include_str!("../../fixtures/runbook/down.toml"));
-    Stage::of(scenario, size, settings).at(20.0)
+    let mut stage = Stage::of(scenario, size, settings);
+    stage.run.open_checklist(&checklist);
+    stage.at(20.0)
 }
 
 #[test]

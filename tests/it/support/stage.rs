@@ -8,9 +8,10 @@ use kdrill::scenario::{Overrides, Scenario, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use kdrill::tui::run::Loader;
-use kdrill::tui::state::model::Origin;
-use kdrill::tui::state::msg::{Effect, Life};
+use kdrill::tui::state::front_end::{ControlSet, Origin};
+use kdrill::tui::state::msg::Effect;
 use kdrill::tui::state::pace::Speed;
+use kdrill::tui::state::playback::Life;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
 use kdrill::tui::{Patience, Run};
@@ -29,10 +30,11 @@ pub struct Stage {
 }
 
 /// A run whose seeks and frames always reach their target, however slow the machine is. A test of
-/// an interruption sets [`Patience::Frame`].
+/// an interruption sets [`Patience::Frame`]. Its keys are those of a script without a header.
 pub fn run_of(session: Session, settings: Settings) -> Run {
     let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
     run.patience = Patience::Whole;
+    run.model.front_end.controls = ControlSet::Indirect;
     run
 }
 
@@ -77,7 +79,7 @@ impl Stage {
     pub fn opened(scenario: kdrill::scenario::Scenario, size: (u16, u16)) -> Self {
         let mut stage = Self::new("zombie", size);
         let session = Session::open(scenario, kdrill::session::Memory::Snapshots);
-        stage.run = run_of(session, stage.run.model.settings);
+        stage.run = run_of(session, stage.run.model.preferences());
         stage
     }
 
@@ -96,7 +98,7 @@ impl Stage {
     pub fn at(mut self, moment: f64) -> Self {
         let _reached = self.run.session.advance_to(seconds(moment), u64::MAX);
         if self.run.session.is_over() {
-            self.run.model.life = Life::Over;
+            self.run.model.playback.life = Life::Over;
         }
         self.run.measure(self.area);
         self

@@ -8,7 +8,7 @@ use crate::app::recording::{Asciicast, Options, Script, execute};
 use crate::os::interrupt::{self, Interrupted};
 use crate::scenario::{Overrides, Source};
 use crate::sim::time::SimSpan;
-use crate::tui::state::model::Origin;
+use crate::tui::state::front_end::Origin;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;

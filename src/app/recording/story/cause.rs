@@ -8,7 +8,7 @@ use crate::insight::observation::names;
 use crate::session::replay::problem::TestedProblem;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::time::SimTime;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// A cause has further links only while it has fewer characters than this.
 const CAUSE_CHARS_MAX: usize = 150;

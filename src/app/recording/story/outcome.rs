@@ -17,7 +17,7 @@ use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::text::strings::listed;
 use crate::tui::panel::lanes::summary::harms::{Harms, Outcome};
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// The most kinds of harm that a caption lists.
 const HARMS_MAX: usize = 3;

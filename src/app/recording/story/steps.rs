@@ -22,7 +22,7 @@ use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::tui::panel::flow;
 use crate::tui::panel::lanes::buffer;
-use crate::tui::render::scene::Scene;
+use crate::tui::scene::Scene;
 
 /// Consumers have caught up once less than this share of their largest backlog remains.
 const CAUGHT_UP: f64 = 0.05;

@@ -4,8 +4,7 @@
 use serde::Serialize;
 
 use crate::app::placement::own_cluster::try_arrange;
-use crate::app::placement::setting::Setting;
-use crate::app::placement::setting::Twists;
+use crate::app::placement::setting::{Setting, Twists};
 use crate::app::rehearse::Format;
 use crate::os::Exit;
 use crate::scenario::Source;

@@ -129,7 +129,6 @@ impl<'a> Partitions<'a> {
             unread: 0,
             cause: None,
             spread: least_even.map(|load| load.spread),
-            hottest: Vec::new(),
             scope: least_even
                 .map(|load| scope(scene, views, load))
                 .unwrap_or_default(),

@@ -11,7 +11,7 @@ use crate::os::output::Destination;
 use crate::text::strings::escaped;
 
 const FORMAT: u64 = 1;
-/// The library is stored as a course, because released versions take a new key for damage. The
+/// The library is stored as a course, because earlier versions take a new key for damage. The
 /// names of other courses are absolute paths.
 const LIBRARY: &str = "library";
 

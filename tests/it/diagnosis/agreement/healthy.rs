@@ -5,8 +5,8 @@ use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;
 use kdrill::sim::view::{GroupState, ProcessState};
 use kdrill::tui::Run;
-use kdrill::tui::state::model::Detail;
 use kdrill::tui::state::pane::Pane;
+use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::text;
 use kdrill::tui::style::theme::{Charset, Colors};
@@ -43,8 +43,8 @@ fn flags(run: &mut Run) -> Vec<String> {
     let mut found: Vec<_> = warnings.map(|warning| warning.text.clone()).collect();
     let is_transactional = run.session.simulation().config().is_transactional();
     for pane in PANES {
-        run.model.focus = pane;
-        run.model.detail = Detail::Expanded;
+        run.model.panes.focus = pane;
+        run.model.panes.detail = Detail::Expanded;
         run.measure(area);
         let mut buffer = Buffer::empty(area);
         let _cursor = run.draw(&mut buffer);
@@ -126,7 +126,8 @@ fn an_even_load_without_faults_raises_no_flag() {
                 let case = format!("{client} {rate}/s {is_transactional} {has_consumers} {at} s");
                 problems.extend(flags(&mut run).iter().map(|flag| format!("{case}: {flag}")));
             }
-            assert_eq!(run.session.insight().warnings().all(), [], "{text}");
+            let warnings = run.session.insight().warnings().all();
+            assert!(warnings.is_empty(), "{warnings:?}\n{text}");
         }
     }
     assert!(problems.is_empty(), "{problems:#?}");

@@ -9,7 +9,7 @@ use crate::support::stage::{ENTER, ESC, SMALL, Stage, run_of};
 
 fn stage() -> Stage {
     let mut stage = Stage::new("full-buffer", SMALL);
-    let settings = stage.run.model.settings.clone();
+    let settings = stage.run.model.preferences();
     stage.run = run_of(Shell::new().0, settings);
     stage.at(40.0)
 }
