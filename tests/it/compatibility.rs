@@ -1,9 +1,11 @@
-//! Backward compatibility tests: the files and interfaces of the released commits 0f09e35,
-//! 06968a0, b360fd26, 66cfac8c, 47ddd33a, 2319c6b9 and 93028dec keep working.
+//! Backward compatibility tests: the stored files of every release open whole, and the names of
+//! the last release still exist.
 //!
 //! Each folder of fixtures has a `README.md` that says how they were made.
 
+mod controls;
 mod demos;
+mod interface;
 mod limits;
 mod paced;
 mod results;
@@ -11,8 +13,6 @@ mod twists;
 mod variants;
 
 use std::collections::BTreeSet;
-use std::ffi::OsStr;
-use std::process::Command;
 
 use kdrill::app::rehearse::attempts;
 use kdrill::os::home::State;
@@ -37,96 +37,8 @@ const DEMOS: &str = "release-0.5";
 const PACED: &str = "release-0.6";
 /// The fixtures of 93028dec.
 const LIMITS: &str = "release-0.7";
-
-/// Commands whose JSON fields, CSV columns and metric names are part of the interface.
-const FIRST_REPORTS: &[&str] = &[
-    "run saved.toml --until 35s --format json",
-    "run zombie --format json",
-    "run readers --format json",
-    "run two-addresses --until 5s --format json",
-    "run zombie --trace -",
-    "run readers --until 2s --metric * --format openmetrics",
-    "run scenario.toml --until 1s --format csv",
-    "diff scenario.toml saved.toml --until 12s --format json",
-    "keys a b --grow 9 --format json",
-    "keys a --format csv",
-    "rehearse slow-acks --script rehearsal.script --format json",
-    "schema",
-    "config schema",
-];
-const EXTENDED_REPORTS: &[&str] = &[
-    "run saved.toml --format json",
-    "run imported.toml --until 2s --format json",
-    "run saved.toml --trace -",
-    "run down.toml --until 60s --trace -",
-    "run imported.toml --until 2s --metric * --format openmetrics",
-    "run saved.toml --until 2s --metric * --format openmetrics",
-    "rehearse down.toml --script down.script --mode operator --format json",
-    "runbook down.md down.toml --format json",
-    "alerts builtin down.toml --format json",
-    "merge sweep.jsonl --format json",
-    "merge sweep.jsonl --format csv",
-    "merge search.jsonl --format json",
-    "merge search.jsonl --format csv",
-    "schema",
-    "config schema",
-];
-const VARIANTS_REPORTS: &[&str] = &[
-    "run saved.toml --format json",
-    "run saved.toml --trace -",
-    "run saved.toml --until 2s --metric * --format openmetrics",
-    "rehearse failed-checkouts --seed 1 --script last-attempt.txt --mode operator --format json",
-    "explain BufferExhaustedException --format json",
-    "schema",
-    "config schema",
-];
-const TWISTS_REPORTS: &[&str] = &[
-    "run saved.toml --format json",
-    "run acks-1-loss --format json",
-    "rehearse failed-invoices --variant 1 --twist already-fixed --script last-attempt.txt \
-     --mode operator --format json",
-    "explain BufferExhaustedException --format json",
-    "explain duplicates --format json",
-    "merge sweep.jsonl --format json",
-    "schema",
-    "config schema",
-];
-const DEMOS_REPORTS: &[&str] = &[
-    "run saved.toml --format json",
-    "run saved.toml --until 2s --metric * --format openmetrics",
-    "run acks-1-loss --format json",
-    "run settlement-after --format json",
-    "rehearse missing-replica --variant 1 --script last-attempt.txt --mode operator --format json",
-    "explain BufferExhaustedException --format json",
-    "merge sweep.jsonl --format json",
-    "schema",
-    "config schema",
-];
-const PACED_REPORTS: &[&str] = &[
-    "run saved.toml --format json",
-    "run saved.toml --until 2s --metric * --format openmetrics",
-    "run acks-1-loss --format json",
-    "diff shop.toml saved.toml --format json",
-    "rehearse slow-acks --variant 2 --script last-attempt.txt --mode operator --format json",
-    "explain BufferExhaustedException --format json",
-    "merge sweep.jsonl --format json",
-    "merge search.jsonl --format json",
-    "schema",
-    "config schema",
-];
-const LIMITS_REPORTS: &[&str] = &[
-    "run saved.toml --format json",
-    "run saved.toml --until 2s --metric * --format openmetrics",
-    "run zombie --format json",
-    "diff limits.toml saved.toml --format json",
-    "rehearse slow-acks --variant 3 --script last-attempt.txt --mode operator --format json",
-    "explain BufferExhaustedException --format json",
-    "merge sweep.jsonl --format json",
-    "merge summary.jsonl --format json",
-    "merge search.jsonl --format json",
-    "schema",
-    "config schema",
-];
+/// The fixtures of 6b03603b.
+const CONTROLS: &str = "release-0.8";
 
 fn fields(path: &str, value: &Value, found: &mut BTreeSet<String>) {
     match value {
@@ -151,93 +63,6 @@ fn fields(path: &str, value: &Value, found: &mut BTreeSet<String>) {
             }
         }
         _ => {}
-    }
-}
-
-fn interface(binary: &OsStr, folder: &str, reports: &[&str]) -> BTreeSet<String> {
-    let run = |line: &str| {
-        let output = Command::new(binary)
-            .args(line.split(' '))
-            .current_dir(fixtures(folder))
-            .output()
-            .expect("it runs");
-        assert!(!output.stdout.is_empty(), "{line}: {output:?}");
-        String::from_utf8(output.stdout).expect("UTF-8")
-    };
-    let mut found = BTreeSet::new();
-    // The completion script lists every subcommand with its flags and their values.
-    let script = run("completions bash");
-    let mut command = "";
-    for line in script.lines().map(str::trim) {
-        if line.starts_with("kdrill") {
-            command = line
-                .trim_end_matches(')')
-                .rsplit("__")
-                .next()
-                .unwrap_or(line);
-        }
-        if line.starts_with("opts=") || line.contains("compgen -W") {
-            let words = line
-                .split('"')
-                .nth(1)
-                .unwrap_or_default()
-                .split_whitespace();
-            found.extend(
-                words
-                    .filter(|word| !word.contains(['$', '<', '[']))
-                    .map(|word| format!("cli {command} {word}")),
-            );
-        }
-    }
-    for line in reports {
-        let text = run(line);
-        let name = line.split(' ').next().unwrap_or_default();
-        if line.ends_with("csv") {
-            found.extend(text.lines().next().map(|header| format!("csv {header}")));
-        } else if line.ends_with("openmetrics") {
-            found.extend(
-                text.lines()
-                    .filter_map(|it| it.strip_prefix("# TYPE "))
-                    .map(|it| format!("metric {it}")),
-            );
-        } else {
-            for value in serde_json::Deserializer::from_str(&text).into_iter() {
-                fields(name, &value.expect("JSON"), &mut found);
-            }
-        }
-    }
-    // Only the schemas' keys are interface; the values that differ in a diff are results.
-    found.retain(|it| match it.split('.').next() {
-        Some("schema" | "config") => it.ends_with(".description"),
-        Some("diff") => it.matches('.').count() <= 2,
-        _ => true,
-    });
-    found
-}
-
-#[test]
-fn released_flags_report_fields_and_metric_names_still_exist() {
-    if let Some(released) = std::env::var_os("KDRILL_RELEASED_BINARY") {
-        let lines = Vec::from_iter(interface(&released, LIMITS, LIMITS_REPORTS));
-        let path = fixtures(LIMITS).join("interface.txt");
-        std::fs::write(path, lines.join("\n") + "\n").unwrap();
-    }
-    for (folder, reports) in [
-        (FIRST, FIRST_REPORTS),
-        (EXTENDED, EXTENDED_REPORTS),
-        (VARIANTS, VARIANTS_REPORTS),
-        (TWISTS, TWISTS_REPORTS),
-        (DEMOS, DEMOS_REPORTS),
-        (PACED, PACED_REPORTS),
-        (LIMITS, LIMITS_REPORTS),
-    ] {
-        let released = std::fs::read_to_string(fixtures(folder).join("interface.txt")).unwrap();
-        let current = interface(env!("CARGO_BIN_EXE_kdrill").as_ref(), folder, reports);
-        let missing: Vec<_> = released
-            .lines()
-            .filter(|it| !current.contains(*it))
-            .collect();
-        assert!(missing.is_empty(), "{folder}: {missing:#?}");
     }
 }
 
@@ -311,6 +136,7 @@ fn released_settings_attempts_and_history_files_load_without_loss() {
         (DEMOS, "Terminal"),
         (PACED, "Terminal"),
         (LIMITS, "Terminal"),
+        (CONTROLS, "Terminal"),
     ] {
         let sandbox = Sandbox::of(folder);
         let settings = file::load(&sandbox.path("config.toml"), Settings::default()).unwrap();
