@@ -176,18 +176,18 @@ pub fn larger_than_buffer_memory(size_bytes: u64) -> String {
     )
 }
 
-/// How the message of a request that ended with its connection begins.
-pub(crate) const DISCONNECTED: &str = "Disconnected from node";
+/// `SslAuthenticationException` of a rejected certificate, and the reason that a broker logs.
+pub(crate) const SSL_HANDSHAKE_FAILED: &str = "SSL handshake failed";
 
 /// `NetworkException` of a request whose connection closed (`Sender.completeBatch`).
 pub fn disconnected(node: i32) -> String {
-    format!("{DISCONNECTED} {node}")
+    format!("Disconnected from node {node}")
 }
 
 /// `TimeoutException` of a request that `request.timeout.ms` ended, and with it its connection
 /// (`Sender.completeBatch`).
 pub fn disconnected_due_to_timeout(node: i32) -> String {
-    format!("{DISCONNECTED} {node} due to timeout")
+    format!("Disconnected from node {node} due to timeout")
 }
 
 /// `IllegalArgumentException` of a negative partition in a record (`ProducerRecord`).

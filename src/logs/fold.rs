@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use crate::compact::{Sort, SortedSet};
 use crate::kafka::listeners::Disagreement;
+use crate::kafka::message::SSL_HANDSHAKE_FAILED;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::EventBatch;
-use crate::sim::fact::exception::SSL_HANDSHAKE_FAILED;
 use crate::sim::fact::log_event::{
     BrokerEvent, ControllerEvent, Failure, LogEntry, LogEvent, Process, RdkafkaEvent,
 };

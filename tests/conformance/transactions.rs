@@ -475,6 +475,7 @@ fn error(exception: &Exception, call: &str) -> String {
         class,
         text,
         remedy,
+        ..
     } = exception;
     let ErrorClass::Rdkafka(known) = class else {
         return format!("{}: {text}", class.name());

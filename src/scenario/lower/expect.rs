@@ -17,7 +17,7 @@ use crate::scenario::sources::Location;
 use crate::scenario::tree::Node;
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
-use crate::sim::fact::exception::SUBCLASSES;
+use crate::sim::fact::exception::Subclass;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern;
@@ -296,10 +296,13 @@ pub(super) fn event_check(
     let simple_name = name
         .strip_prefix("org.apache.kafka.common.errors.")
         .unwrap_or(name);
-    let subclass = SUBCLASSES.into_iter().find(|it| it.0 == simple_name);
+    let subclass = Subclass::VARIANTS
+        .iter()
+        .copied()
+        .find(|it| it.name() == simple_name);
 
     let event = match subclass {
-        Some((_, class)) => EventKind::Exception(class.into()),
+        Some(subclass) => EventKind::Exception(subclass.superclass().into()),
         None => event(world, name, fields)?,
     };
     let mut sentence = name.to_owned();
@@ -349,7 +352,7 @@ pub(super) fn event_check(
         sentence,
         EventCheck {
             event,
-            subclass: subclass.map(|it| it.0),
+            subclass,
             producer,
             producers,
             message,
@@ -395,7 +398,7 @@ fn event(world: &mut World<'_>, name: &str, fields: &Fields<'_>) -> Option<Event
         name,
         event_kinds()
             .chain(ErrorClass::names())
-            .chain(SUBCLASSES.map(|it| it.0)),
+            .chain(Subclass::VARIANTS.iter().map(|it| it.name())),
     );
     let problem = Problem::unknown(format!("event `{name}`"));
     let problem = problem.at(

@@ -7,7 +7,7 @@ use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::subscription::Position;
-use crate::sim::fact::exception::LOG_TRUNCATED;
+use crate::sim::fact::exception::Subclass;
 use crate::sim::fact::log_event::ConsumerEvent;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::BrokerIndex;
@@ -28,19 +28,19 @@ impl Consumer {
         let is_truncated = part.to < part.from;
         let name = ctx.config.partition_name(partition.name());
         if self.settings.offset_reset == OffsetReset::None {
-            let text = if is_truncated {
-                format!(
-                    "{LOG_TRUNCATED} {{{name}=OffsetAndMetadata{{offset={}, leaderEpoch={}, \
-                     metadata=''}}}}",
+            self.exception = Some(if is_truncated {
+                Subclass::LogTruncation.exception(format!(
+                    "Truncated partitions detected with divergent offsets \
+                     {{{name}=OffsetAndMetadata{{offset={}, leaderEpoch={}, metadata=''}}}}",
                     part.to, part.epoch
-                )
+                ))
             } else {
-                format!(
+                let text = format!(
                     "Fetch position FetchPosition{{offset={}}} is out of range for partition {name}",
                     part.from
-                )
-            };
-            self.exception = Some(Exception::shared(ExceptionClass::OffsetOutOfRange, text));
+                );
+                Exception::shared(ExceptionClass::OffsetOutOfRange, text)
+            });
             return;
         }
         let position = self.position(partition, part.from, leader);

@@ -4,7 +4,6 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
-use crate::kafka::message::{DISCONNECTED, NO_MEMORY_BEFORE_3_1};
 use crate::kafka::rdkafka_error::RdkafkaError;
 
 /// An exception as the application sees it.
@@ -12,69 +11,102 @@ use crate::kafka::rdkafka_error::RdkafkaError;
 pub struct Exception {
     /// The exception class or error code.
     pub class: ErrorClass,
+    /// What the class does not say about it.
+    pub kind: ExceptionKind,
     /// The client's own text.
     pub text: String,
     /// The recovery that librdkafka's error flags call for. Java implies it by the class.
     pub remedy: Remedy,
 }
 
-pub(crate) const SSL_HANDSHAKE_FAILED: &str = "SSL handshake failed";
-pub(crate) const SSL_POST_HANDSHAKE_FAILED: &str = "Failed to process post-handshake messages";
-pub(crate) const SASL_UNEXPECTED: &str = "Unexpected handshake request with client mechanism";
-pub(crate) const LOG_TRUNCATED: &str = "Truncated partitions detected with divergent offsets";
-/// The subclasses that the released [`ExceptionClass`] lacks, each with its superclass.
-pub(crate) const SUBCLASSES: [(&str, ExceptionClass); 4] = [
-    (
-        "SaslAuthenticationException",
-        ExceptionClass::Authentication,
-    ),
-    ("SslAuthenticationException", ExceptionClass::Authentication),
-    ("IllegalSaslStateException", ExceptionClass::Authentication),
-    ("LogTruncationException", ExceptionClass::OffsetOutOfRange),
-];
+/// Tells apart the Java exceptions of one class.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExceptionKind {
+    /// The class says it all.
+    Plain,
+    /// Messages name this subclass, and counts by class take its superclass.
+    Subclass(Subclass),
+    /// A wait for buffer memory timed out. Before 2.6, that has no class of its own.
+    BufferFull,
+    /// `request.timeout.ms` ended a batch's last attempt. An expired batch has the same class.
+    RequestTimeout,
+}
+
+/// A Java class that only refines the message of its superclass.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::VariantArray)]
+pub enum Subclass {
+    /// The broker rejected the credentials.
+    SaslAuthentication,
+    /// One end rejected the other's certificate.
+    SslAuthentication,
+    /// The listener does not expect SASL.
+    IllegalSaslState,
+    /// A consumer has read records that the leader's log lacks.
+    LogTruncation,
+}
+
+impl Subclass {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::SaslAuthentication => "SaslAuthenticationException",
+            Self::SslAuthentication => "SslAuthenticationException",
+            Self::IllegalSaslState => "IllegalSaslStateException",
+            Self::LogTruncation => "LogTruncationException",
+        }
+    }
+
+    pub(crate) const fn superclass(self) -> ExceptionClass {
+        match self {
+            Self::LogTruncation => ExceptionClass::OffsetOutOfRange,
+            _ => ExceptionClass::Authentication,
+        }
+    }
+
+    pub(crate) fn exception(self, text: impl Into<String>) -> Arc<Exception> {
+        Exception::of_kind(self.superclass(), ExceptionKind::Subclass(self), text)
+    }
+}
 
 impl Exception {
     /// A shared exception without a remedy.
     pub(crate) fn shared(class: impl Into<ErrorClass>, text: impl Into<String>) -> Arc<Self> {
+        Self::of_kind(class, ExceptionKind::Plain, text)
+    }
+
+    pub(crate) fn of_kind(
+        class: impl Into<ErrorClass>,
+        kind: ExceptionKind,
+        text: impl Into<String>,
+    ) -> Arc<Self> {
         Arc::new(Self {
             class: class.into(),
+            kind,
             text: text.into(),
             remedy: Remedy::None,
         })
     }
 
-    /// Whether a record found no space in the client. For a Java client before 2.6, only the
-    /// message distinguishes this from other timeouts.
+    /// Whether a record found no space in the client.
     pub(crate) fn is_buffer_full(&self) -> bool {
-        self.class == ExceptionClass::BufferExhausted.into()
-            || self.class == RdkafkaError::QueueFull.into()
-            || self.text.starts_with(NO_MEMORY_BEFORE_3_1)
+        self.kind == ExceptionKind::BufferFull || self.class == RdkafkaError::QueueFull.into()
     }
 
-    /// Whether `request.timeout.ms` ended a Java batch's last attempt. Only the message
-    /// distinguishes this from an expired batch.
     pub(crate) fn is_request_timeout(&self) -> bool {
-        self.class == ExceptionClass::Timeout.into() && self.text.starts_with(DISCONNECTED)
+        self.kind == ExceptionKind::RequestTimeout
     }
 
-    /// The most specific name. One of [`SUBCLASSES`] follows from the message.
-    pub(crate) fn name(&self) -> &'static str {
-        let [sasl, ssl, illegal_state, truncation] = SUBCLASSES.map(|it| it.0);
-        let is = |class| self.class == ErrorClass::Java(class);
-        match self.text.as_str() {
-            text if is(ExceptionClass::OffsetOutOfRange) && text.starts_with(LOG_TRUNCATED) => {
-                truncation
-            }
-            _ if !is(ExceptionClass::Authentication) => self.class.name(),
-            SSL_HANDSHAKE_FAILED | SSL_POST_HANDSHAKE_FAILED => ssl,
-            text if text.starts_with(SASL_UNEXPECTED) => illegal_state,
-            _ => sasl,
+    /// The most specific name.
+    pub(crate) const fn name(&self) -> &'static str {
+        match self.kind {
+            ExceptionKind::Subclass(subclass) => subclass.name(),
+            _ => self.class.name(),
         }
     }
 }
 
 impl Hash for Exception {
-    /// Omits an absent remedy, so that runs without librdkafka transactions keep their digests.
+    /// Omits the kind, which the text implies. Omits an absent remedy too, so that runs without
+    /// librdkafka transactions keep their digests.
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.class.hash(state);
         self.text.hash(state);

@@ -51,7 +51,7 @@ use crate::kafka::transport::ClientTransport;
 use crate::sim::Sparse;
 use crate::sim::config::Config;
 use crate::sim::fact::Exception;
-use crate::sim::fact::exception::Remedy;
+use crate::sim::fact::exception::{ExceptionKind, Remedy};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::producer::api::{Closing, Counts, Route};
 use crate::sim::producer::compressor::Compressor;
@@ -357,6 +357,7 @@ fn exception(error: RdkafkaError) -> Arc<Exception> {
 fn exception_for(error: RdkafkaError, text: impl Into<String>, remedy: Remedy) -> Arc<Exception> {
     Arc::new(Exception {
         class: error.into(),
+        kind: ExceptionKind::Plain,
         text: text.into(),
         remedy,
     })

@@ -419,11 +419,8 @@ fn healthy_and_idle_producers_have_no_warning() {
         .flat_map(|it| cases.iter().map(move |case| (it, case)))
     {
         let session = run(&sandbox, "healthy.toml", &overrides(client, changes));
-        assert_eq!(
-            session.insight().warnings().all(),
-            [],
-            "{client} {changes:?}"
-        );
+        let warnings = session.insight().warnings().all();
+        assert!(warnings.is_empty(), "{client} {changes:?}: {warnings:?}");
     }
 }
 

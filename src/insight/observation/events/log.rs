@@ -328,8 +328,6 @@ pub(crate) fn exception_of(fact: &Fact) -> Option<&Exception> {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
-
     use super::*;
     use crate::kafka::exception::ExceptionClass;
     use crate::sim::ids::{PartitionIndex, TopicIndex};
@@ -349,11 +347,7 @@ mod tests {
             thread: 0,
             topic: TopicIndex(0),
             partition: None,
-            exception: Arc::new(Exception {
-                remedy: crate::sim::fact::Remedy::None,
-                class: ExceptionClass::BufferExhausted.into(),
-                text: "Failed to allocate".to_owned(),
-            }),
+            exception: Exception::shared(ExceptionClass::BufferExhausted, "Failed to allocate"),
         }
     }
 

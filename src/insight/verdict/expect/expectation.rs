@@ -5,6 +5,7 @@ use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::sim::fact::ErrorClass;
+use crate::sim::fact::exception::Subclass;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -251,8 +252,8 @@ fn half_of_digit(digits: i64) -> f64 {
 pub(crate) struct EventCheck {
     /// The event to count.
     pub(crate) event: EventKind,
-    /// The name of an exception's subclass that `ExceptionClass` lacks.
-    pub(crate) subclass: Option<&'static str>,
+    /// If set, only this subclass of the exception counts.
+    pub(crate) subclass: Option<Subclass>,
     /// If set, only this producer's events count.
     pub(crate) producer: Option<ProducerIndex>,
     /// If set, only the events of producers whose name matches this pattern count.

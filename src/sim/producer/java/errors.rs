@@ -8,6 +8,7 @@ use crate::kafka::message::{BufferExhausted, NO_MEMORY_BEFORE_3_1};
 use crate::kafka::transaction_message::OLD_EPOCH_BEFORE_2_7;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::fact::Exception;
+use crate::sim::fact::exception::ExceptionKind;
 
 /// `Errors.exception`. Before 2.7, an old epoch and a fenced producer are the same error.
 pub(super) fn exception_of(error: ErrorCode, client: KafkaVersion) -> Arc<Exception> {
@@ -31,7 +32,7 @@ pub(super) fn no_memory(pool: &BufferExhausted, client: KafkaVersion) -> Arc<Exc
     } else {
         format!("{NO_MEMORY_BEFORE_3_1} {} ms.", pool.max_block_ms)
     };
-    Exception::shared(class, text)
+    Exception::of_kind(class, ExceptionKind::BufferFull, text)
 }
 
 /// Whether a failed batch or `send()` ends an idempotent or transactional client

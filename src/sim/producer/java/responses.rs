@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
+use crate::sim::fact::exception::ExceptionKind;
 use crate::sim::fact::latency::RecordState;
 use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::fact::{Acknowledged, Exception, Fact, Flow, Node};
@@ -305,7 +306,10 @@ impl Client {
             ErrorCode::NetworkException if is_lost && version.at_least(2, 8) => {
                 message::disconnected(node)
             }
-            ErrorCode::RequestTimedOut if is_lost => message::disconnected_due_to_timeout(node),
+            ErrorCode::RequestTimedOut if is_lost => {
+                let text = message::disconnected_due_to_timeout(node);
+                return Exception::of_kind(error.exception(), ExceptionKind::RequestTimeout, text);
+            }
             ErrorCode::ClusterAuthorizationFailed => message::NOT_IDEMPOTENT.to_owned(),
             ErrorCode::TopicAuthorizationFailed => {
                 let topic = sent.partition.name().topic;

@@ -4,8 +4,8 @@
 use crate::kafka::exception::ExceptionClass;
 use crate::sim::command::operation::{Address, AddressFault, Validity};
 use crate::sim::config::environment::ClientIndex;
+use crate::sim::fact::Exception;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
-use crate::sim::fact::{Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use std::sync::Arc;
@@ -64,12 +64,9 @@ impl Context<'_> {
             ClientIndex::Producer(_) => "producer",
             ClientIndex::Consumer(_) => "consumer",
         };
-        Err(Arc::new(Exception {
-            class: ExceptionClass::Kafka.into(),
-            text: format!(
-                "Failed to construct kafka {kind}: No resolvable bootstrap urls given in bootstrap.servers"
-            ),
-            remedy: Remedy::None,
-        }))
+        let text = format!(
+            "Failed to construct kafka {kind}: No resolvable bootstrap urls given in bootstrap.servers"
+        );
+        Err(Exception::shared(ExceptionClass::Kafka, text))
     }
 }

@@ -5,17 +5,15 @@
 
 use std::sync::Arc;
 
-use crate::kafka::exception::ExceptionClass;
 use crate::kafka::listeners::{Disagreement, Mismatch};
+use crate::kafka::message::SSL_HANDSHAKE_FAILED;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transport::{ClientTransport, HandshakeStep, Mechanism};
 use crate::sim::command::operation::{Credential, Validity};
 use crate::sim::config::environment::ClientIndex;
-use crate::sim::fact::exception::{
-    SASL_UNEXPECTED, SSL_HANDSHAKE_FAILED, SSL_POST_HANDSHAKE_FAILED,
-};
+use crate::sim::fact::Exception;
+use crate::sim::fact::exception::Subclass;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
-use crate::sim::fact::{ErrorClass, Exception, Remedy};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -174,34 +172,32 @@ impl Handshake {
     }
 
     fn exception(self, rejection: Rejection, transport: ClientTransport) -> Arc<Exception> {
-        let java = ErrorClass::Java(ExceptionClass::Authentication);
-        let (class, text) = match (rejection, transport.is_java) {
-            (Rejection::Credentials, true) => (java, self.invalid_credentials(transport)),
-            (Rejection::BrokerCertificate, true) => (java, SSL_HANDSHAKE_FAILED.to_owned()),
-            (Rejection::ClientCertificate, true) => (java, SSL_POST_HANDSHAKE_FAILED.to_owned()),
-            (Rejection::Credentials, false) => (
-                RdkafkaError::Authentication.into(),
+        match (rejection, transport.is_java) {
+            (Rejection::Credentials, true) => {
+                Subclass::SaslAuthentication.exception(self.invalid_credentials(transport))
+            }
+            (Rejection::BrokerCertificate, true) => {
+                Subclass::SslAuthentication.exception(SSL_HANDSHAKE_FAILED)
+            }
+            (Rejection::ClientCertificate, true) => {
+                Subclass::SslAuthentication.exception("Failed to process post-handshake messages")
+            }
+            (Rejection::Credentials, false) => Exception::shared(
+                RdkafkaError::Authentication,
                 format!(
                     "SASL authentication error: {}",
                     self.invalid_credentials(transport)
                 ),
             ),
-            (Rejection::BrokerCertificate, false) => (
-                RdkafkaError::Ssl.into(),
-                "SSL handshake failed: error:0A000086:SSL routines::certificate verify failed"
-                    .to_owned(),
+            (Rejection::BrokerCertificate, false) => Exception::shared(
+                RdkafkaError::Ssl,
+                "SSL handshake failed: error:0A000086:SSL routines::certificate verify failed",
             ),
-            (Rejection::ClientCertificate, false) => (
-                RdkafkaError::Transport.into(),
-                "Receive failed: error:0A000416:SSL routines::ssl/tls alert certificate unknown"
-                    .to_owned(),
+            (Rejection::ClientCertificate, false) => Exception::shared(
+                RdkafkaError::Transport,
+                "Receive failed: error:0A000416:SSL routines::ssl/tls alert certificate unknown",
             ),
-        };
-        Arc::new(Exception {
-            class,
-            text,
-            remedy: Remedy::None,
-        })
+        }
     }
 
     fn invalid_credentials(self, transport: ClientTransport) -> String {
@@ -236,8 +232,11 @@ fn outcome(disagreement: Disagreement, transport: ClientTransport) -> Progress {
         return Progress::Closed(disagreement);
     };
     Progress::Failed(if transport.is_java {
-        let text = format!("{SASL_UNEXPECTED} {mechanism}, enabled mechanisms are []");
-        Exception::shared(ExceptionClass::Authentication, text)
+        let text = format!(
+            "Unexpected handshake request with client mechanism {mechanism}, enabled mechanisms \
+             are []"
+        );
+        Subclass::IllegalSaslState.exception(text)
     } else {
         let text = format!(
             "SASL {mechanism} mechanism handshake failed: Broker: Request not valid in current \

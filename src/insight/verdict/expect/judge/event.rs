@@ -11,6 +11,7 @@ use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::{Check, EventCheck, EventKind, Expectation};
 use crate::sim::Simulation;
 use crate::sim::config::{Call, Config};
+use crate::sim::fact::exception::{ExceptionKind, Subclass};
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -32,7 +33,7 @@ impl EventState {
     pub(super) fn new(check: &EventCheck, config: &Config) -> Self {
         let kind = match &check.event {
             EventKind::Fact(kind) => kind.name(),
-            EventKind::Exception(class) => check.subclass.unwrap_or(class.name()),
+            EventKind::Exception(class) => check.subclass.map_or(class.name(), Subclass::name),
         };
         let producer = check.producer.map(|it| names::producer(config, it));
         let producer = producer.or(check.producers.as_deref());
@@ -166,7 +167,10 @@ pub(crate) fn matches(check: &EventCheck, fact: &Fact, config: &Config) -> bool 
     let is_kind = match &check.event {
         EventKind::Fact(kind) => FactKind::of(fact) == *kind,
         EventKind::Exception(class) => exception().is_some_and(|it| {
-            it.class.is_a(*class) && check.subclass.is_none_or(|name| name == it.name())
+            it.class.is_a(*class)
+                && check
+                    .subclass
+                    .is_none_or(|subclass| it.kind == ExceptionKind::Subclass(subclass))
         }),
     };
     is_kind
