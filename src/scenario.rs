@@ -62,7 +62,6 @@ use crate::insight::verdict::expect::expectation::Expectation;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::{Playbook, Purpose, Secrecy};
 use crate::sim::config::{Config, DURATION_MAX};
-use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -180,8 +179,6 @@ pub struct Scenario {
     // What runs, and how it is judged.
     #[doc(hidden)]
     pub config: Arc<Config>,
-    #[doc(hidden)]
-    pub setup: Setup,
     /// The assertions about the run, in file order.
     #[doc(hidden)]
     pub expectations: Arc<[Expectation]>,
@@ -286,9 +283,8 @@ impl Scenario {
                 Location::Library(_) | Location::Given => None,
             },
             origin,
-            changes: whole.ancestry.changes(&document, &lowered.setup),
-            config: Arc::clone(&lowered.setup.config),
-            setup: lowered.setup,
+            changes: whole.ancestry.changes(&document, &lowered.config),
+            config: Arc::new(lowered.config),
             expectations: lowered.expectations.into(),
             playbook: Arc::new(lowered.playbook),
             monitor: lowered.monitor,

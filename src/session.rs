@@ -148,13 +148,13 @@ impl Session {
     /// Starts the run that `spec` describes. Every session begins here.
     fn start(spec: RunSpec, memory: Memory) -> Self {
         let scenario = &spec.scenario;
-        let mut simulation = Simulation::from_setup(&scenario.setup);
+        let mut simulation = Simulation::new(scenario.config.clone());
         for command in &spec.omitted {
             simulation.cancel(command.at, &command.operation);
         }
 
         let config = Arc::clone(&scenario.config);
-        let mut insight = Insight::new(&config, &scenario.setup.focus, &scenario.expectations);
+        let mut insight = Insight::new(&config, &scenario.config.focus, &scenario.expectations);
         *insight.monitor_mut() = Monitor::new(&scenario.monitor, config.start_epoch_ms);
         insight.measure(&scenario.lesson.measures);
         // Every snapshot needs the history, or a rewind would lose it.

@@ -19,8 +19,6 @@ pub mod command;
 #[doc(hidden)]
 pub mod config;
 mod consumer;
-#[doc(hidden)]
-pub mod extension;
 pub(crate) mod external;
 #[doc(hidden)]
 pub mod fact;

@@ -35,7 +35,7 @@ use clap::Args;
 use super::batch::shard::ShardOptions;
 use crate::os::Exit;
 use crate::scenario::{self, Overrides, Paint, Source};
-use crate::sim::extension::Setup;
+use crate::sim::config::Config;
 
 use exemption::{Coverage, exemptions_help};
 
@@ -117,18 +117,18 @@ fn run_plan(plan: &Plan) -> (Verdict, Coverage) {
         text,
     };
     match scenario::open(source, &Overrides::default()) {
-        Ok(scenario) => judge_run(&scenario.setup, Ending::Healed),
+        Ok(scenario) => judge_run(&scenario.config, Ending::Healed),
         Err(problems) => failed(Invariant::Loads, problems.render(Paint::Plain)),
     }
 }
 
-pub fn judge_run(setup: &Setup, ending: Ending) -> (Verdict, Coverage) {
-    catch_panic(|| judge_observed(setup, &drive::observe(setup, setup.config.seed), ending))
+pub fn judge_run(config: &Config, ending: Ending) -> (Verdict, Coverage) {
+    catch_panic(|| judge_observed(config, &drive::observe(config, config.seed), ending))
 }
 
-fn judge_observed(setup: &Setup, run: &drive::Observed, ending: Ending) -> (Verdict, Coverage) {
+fn judge_observed(config: &Config, run: &drive::Observed, ending: Ending) -> (Verdict, Coverage) {
     let (mut broken, coverage) = check::check(run, ending);
-    broken.extend(drive::replay(setup, run));
+    broken.extend(drive::replay(config, run));
     (verdict(run, broken), coverage)
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::kafka::settings::{BrokerSettings, JavaProducerSettings, TopicSettings};
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::config::host::BrokerHost;
 use crate::sim::config::{
     BrokerConfig, ClientConfig, Config, ExistingTopic, HistoryDetail, LinkConfig, ProducerConfig,
     TopicConfig, TransactionConfig,
@@ -56,6 +57,7 @@ fn broker(id: u32) -> BrokerConfig {
         append_rate: None,
         request_time: SimSpan::from_micros(100),
         settings: BrokerSettings::defaults(KafkaVersion::DEFAULT),
+        host: BrokerHost::default(),
     }
 }
 
@@ -68,6 +70,7 @@ fn topic(name: &str, partitions: Option<usize>) -> TopicConfig {
             start_offsets: vec![0; partitions],
             settings: TopicSettings::defaults(),
             history: HistoryDetail::Sums,
+            initial_leaders: None,
         }),
     }
 }

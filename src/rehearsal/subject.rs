@@ -3,7 +3,7 @@
 use super::handover::topics_of;
 use crate::command::{self, Names};
 use crate::insight::observation::names;
-use crate::sim::config::environment::{ClientIndex, Environment};
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, Config, Peer};
 use crate::text::pattern::is_in;
 
@@ -32,7 +32,6 @@ impl Subject {
 pub(crate) struct Directory<'a> {
     pub(crate) names: &'a Names,
     pub(crate) config: &'a Config,
-    pub(crate) environment: &'a Environment,
     /// The `[shell] hosts` of the scenario.
     pub(crate) aliases: &'a [(String, String)],
 }
@@ -143,13 +142,12 @@ impl Directory<'_> {
     /// A principal, with the clients that log in as it.
     fn principal(&self, user: &str) -> (String, Vec<Peer>) {
         let config = self.config;
-        let environment = self.environment;
         let clients = ClientIndex::all(config).filter_map(|client| {
             let host = match client {
                 ClientIndex::Producer(it) => Peer::Producer(it),
                 ClientIndex::Consumer(it) => Peer::Group(config.consumers[it.index()].group),
             };
-            (environment.principal(config, client)? == user).then_some(host)
+            (config.principal(client)? == user).then_some(host)
         });
         (format!("User:{user}"), clients.collect())
     }

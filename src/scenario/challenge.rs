@@ -3,8 +3,6 @@
 
 pub(crate) mod limit;
 
-use std::sync::Arc;
-
 use super::Scenario;
 use crate::command::Names;
 use crate::insight::verdict::expect::expectation::Expectation;
@@ -113,11 +111,10 @@ impl Scenario {
     /// The same scenario, with producers that would start only after its end.
     pub(crate) fn without_producers(&self) -> Self {
         let mut idle = self.clone();
-        let config = Arc::make_mut(&mut idle.setup.config);
+        let config = idle.config_mut();
         for producer in &mut config.producers {
             producer.start = SimTime::ZERO + config.duration + SimSpan::from_seconds(1);
         }
-        idle.config = Arc::clone(&idle.setup.config);
         idle
     }
 }

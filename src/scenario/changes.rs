@@ -8,7 +8,7 @@ use std::ops::Range;
 use super::Source;
 use super::document::{Difference, DifferenceKind, Document};
 use super::tree::{Node, SourceId};
-use crate::sim::extension::Setup;
+use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 
 /// What an `extends` chain was before its later files and overrides changed it.
@@ -51,9 +51,8 @@ impl Ancestry {
             .is_some_and(|it| it.texts.contains(&text))
     }
 
-    /// The changes that led to `document`, whose run has `setup`.
-    pub(super) fn changes(&self, document: &Document, setup: &Setup) -> Changes {
-        let config = &setup.config;
+    /// The changes that led to `document`, whose run has `config`.
+    pub(super) fn changes(&self, document: &Document, config: &Config) -> Changes {
         let expectations = document
             .0
             .get("expect")
@@ -61,7 +60,7 @@ impl Ancestry {
             .unwrap_or_default();
         let lesson = self.lesson.as_ref().map(|lesson| {
             let mut differences = document.differences(&lesson.document, config);
-            differences.retain(|it| it.kind != DifferenceKind::Focus || setup.focus.is_partial());
+            differences.retain(|it| it.kind != DifferenceKind::Focus || config.focus.is_partial());
             LessonOrigin {
                 source: lesson.source.clone(),
                 changed_from: differences.iter().map(|it| it.from).min(),

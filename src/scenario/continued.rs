@@ -9,14 +9,13 @@
 //! same run.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use crate::command::render_action;
 use crate::compact::Sort;
 use crate::rehearsal::log::Scheduled;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
-use crate::sim::extension::Setup;
+use crate::sim::config::Config;
 use crate::sim::time::{NANOS_PER_SECOND, SimTime};
 use crate::text::strings::append;
 
@@ -67,17 +66,13 @@ pub(crate) fn candidates(scenario: &Scenario, typed: &[Scheduled], path: &Path) 
 }
 
 /// Whether `read` gives the same run as `original` plus the `typed` commands.
-pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> bool {
+pub(crate) fn continues(read: &Config, original: &Config, typed: &[Scheduled]) -> bool {
     // Members that the timeline adds must keep their indexes.
-    if !read
-        .config
-        .consumers
-        .starts_with(&original.config.consumers)
-    {
+    if !read.consumers.starts_with(&original.consumers) {
         return false;
     }
     let mut wanted = essence(original);
-    let timeline = &mut Arc::make_mut(&mut wanted.config).timeline;
+    let timeline = &mut wanted.timeline;
     timeline.extend(
         typed
             .iter()
@@ -85,32 +80,29 @@ pub(crate) fn continues(read: &Setup, original: &Setup, typed: &[Scheduled]) -> 
     );
     timeline.stable_sort_by_key(|(at, _)| *at);
     // Commands after the end of the run never execute.
-    let end = SimTime::ZERO + wanted.config.duration;
+    let end = SimTime::ZERO + wanted.duration;
     let mut read = essence(read);
-    for setup in [&mut wanted, &mut read] {
-        Arc::make_mut(&mut setup.config)
-            .timeline
-            .retain(|(at, _)| *at <= end);
+    for config in [&mut wanted, &mut read] {
+        config.timeline.retain(|(at, _)| *at <= end);
     }
     read == wanted
 }
 
 /// Whether two scenarios give the same run.
 pub(crate) fn is_same_run(one: &Scenario, other: &Scenario) -> bool {
-    continues(&one.setup, &other.setup, &[])
+    continues(&one.config, &other.config, &[])
 }
 
-/// The setup without cached or derived data, for comparison.
-fn essence(setup: &Setup) -> Setup {
-    let mut setup = setup.clone();
-    let config = Arc::make_mut(&mut setup.config);
+/// The configuration without cached or derived data, for comparison.
+fn essence(config: &Config) -> Config {
+    let mut config = config.clone();
     // The commands that add topics and producers already carry their indexes.
     config.forget_added();
 
     for producer in &mut config.producers {
         producer.curves = [].into();
     }
-    setup
+    config
 }
 
 /// Whether the saved file keeps the original's expectations.

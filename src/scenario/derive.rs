@@ -85,8 +85,10 @@ impl Scenario {
             until: Some(self.config.duration),
             ..Overrides::default()
         };
-        overrides.set.push(focus_override(self.setup.focus.named()));
-        if self.setup.focus.is_partial() {
+        overrides
+            .set
+            .push(focus_override(self.config.focus.named()));
+        if self.config.focus.is_partial() {
             // They may be about clients outside the focus.
             overrides.set.push("expect=[]".to_owned());
         }
@@ -121,20 +123,20 @@ impl Scenario {
         moved.retain(|&topic| key_tracking::history(config, topic) == Some(HistoryDetail::Sums));
         let tracking = (!moved.is_empty()).then(|| {
             let mut tracking = self.clone();
-            tracking.edit_config(|config| key_tracking::track(config, &moved));
-            if self.setup.focus.is_partial() {
+            key_tracking::track(tracking.config_mut(), &moved);
+            if self.config.focus.is_partial() {
                 // All producers of a tracked topic must be exact.
                 tracking
-                    .setup
-                    .set_focus(self.setup.focus.named().to_vec(), &self.exact_clients());
+                    .config_mut()
+                    .set_focus(self.config.focus.named().to_vec(), &self.exact_clients());
             }
             tracking
         });
-        if !self.setup.focus.is_partial() {
+        if !self.config.focus.is_partial() {
             return tracking;
         }
         let changes = operations.filter(|it| it.meanings(config).iter().any(Meaning::is_change));
-        let hosts = self.setup.clients_named(config, changes);
+        let hosts = config.clients_named(changes);
         tracking
             .as_ref()
             .unwrap_or(self)
@@ -144,7 +146,7 @@ impl Scenario {
 
     /// The producers and groups that are simulated exactly.
     pub(crate) fn exact_clients(&self) -> Vec<Peer> {
-        let focus = &self.setup.focus;
+        let focus = &self.config.focus;
         let producers = focus.producers(&self.config).map(Peer::Producer);
         let groups = self
             .config
@@ -153,10 +155,9 @@ impl Scenario {
         producers.chain(groups.map(Peer::Group)).collect()
     }
 
-    /// Changes the configuration that `setup` and `scenario` share.
-    pub(crate) fn edit_config(&mut self, edit: impl FnOnce(&mut Config)) {
-        edit(Arc::make_mut(&mut self.setup.config));
-        self.config = Arc::clone(&self.setup.config);
+    /// The configuration, which is copied first if a run shares it.
+    pub(crate) fn config_mut(&mut self) -> &mut Config {
+        Arc::make_mut(&mut self.config)
     }
 
     /// The scenario's file, or for a generated scenario the file that it extends.
@@ -168,7 +169,7 @@ impl Scenario {
 
     /// The same scenario with these hosts in focus too; `None` if they are exact already.
     pub(crate) fn focused_on(&self, hosts: &[Peer]) -> Option<Self> {
-        let focus = &self.setup.focus;
+        let focus = &self.config.focus;
         let mut named = focus.named().to_vec();
         for name in hosts
             .iter()
@@ -185,14 +186,14 @@ impl Scenario {
         let overrides = &mut wider.origin.overrides;
         overrides.set.push(focus_override(&named));
         // Clients that the playbook needs stay exactly simulated without being named.
-        wider.setup.set_focus(named, &self.exact_clients());
+        wider.config_mut().set_focus(named, &self.exact_clients());
         Some(wider)
     }
 
     /// The same scenario without its faults and other commands.
     pub(crate) fn without_timeline(&self) -> Self {
         let mut healthy = self.clone();
-        healthy.edit_config(|config| config.timeline.clear());
+        healthy.config_mut().timeline.clear();
         healthy
     }
 }

@@ -54,15 +54,13 @@ use crate::insight::verdict::expect::expectation::Expectation;
 use crate::kafka::version::KafkaVersion;
 use crate::rehearsal::narration::Caption;
 use crate::rehearsal::playbook::Playbook;
-use crate::sim::config::environment::Environment;
 use crate::sim::config::focus::Focus;
+use crate::sim::config::source::SourceConfig;
 use crate::sim::config::{
     Added, BROKERS_MAX, BrokerConfig, CONSUMERS_MAX, Config, DURATION_MAX, Peer, TOPICS_MAX,
     TopicConfig,
 };
-use crate::sim::extension::Setup;
-use crate::sim::extension::groups::GroupSetup;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 use dialect::Dialect;
@@ -75,7 +73,7 @@ const KEY_BYTES_MAX: usize = 256 << 20;
 pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
 pub(crate) struct Lowered {
-    pub(crate) setup: Setup,
+    pub(crate) config: Config,
     pub(crate) expectations: Vec<Expectation>,
     pub(crate) playbook: Playbook,
     pub(crate) view: View,
@@ -108,18 +106,15 @@ struct World<'w> {
     ancestry: &'w Ancestry,
     brokers: Vec<BrokerConfig>,
     topics: Vec<TopicConfig>,
-    initial_leaders: SortedMap<TopicIndex, Vec<BrokerIndex>>,
-    environment: Environment,
+    idle_timeouts: Vec<(Peer, Peer, SimSpan)>,
     /// The round-trip time of `[cluster] link`.
     round_trip: SimSpan,
     /// Whether the timeline adds any ACL.
     adds_acls: bool,
     producers: Vec<String>,
-    /// The services of the declared producers, once those are lowered.
-    services: Focus,
     /// Consumer groups with the number of their members.
     groups: Vec<(String, u16)>,
-    group_setup: GroupSetup,
+    source_loads: Vec<SourceConfig>,
     /// The remaining budget of keys and sampled values, out of [`LOAD_ENTRIES_MAX`].
     entries_left: usize,
     key_bytes_left: usize,
@@ -173,13 +168,17 @@ pub(crate) fn lower(
         groups,
         consumers,
         quotas,
+        idle_timeouts: std::mem::take(&mut world.idle_timeouts),
+        acls: None,
+        sources: std::mem::take(&mut world.source_loads),
+        focus: Focus::exact(plans.iter().filter_map(producer::Plan::service).collect()),
+        external: None,
         timeline: Vec::new(),
         transactions: cluster::transactions(root, world.kafka),
         controllers: cluster::controllers(&mut world, root),
         moved_leader: cluster::moved_leader(root, world.kafka),
         added: Added::default(),
     };
-    world.services = Focus::exact(plans.iter().filter_map(producer::Plan::service).collect());
     Some(lower_run(world, root, overrides, config))
 }
 
@@ -190,10 +189,10 @@ fn lower_run(
     overrides: &Overrides,
     mut config: Config,
 ) -> Lowered {
-    environment::acls(&mut world, root);
+    config.acls = environment::acls(&mut world, root);
     let declared = config.producers.len();
     let timeline = timeline::timeline(&mut world, root, &mut config);
-    environment::default_acls(&mut world, root, &config);
+    environment::default_acls(&mut world, root, &mut config);
     environment::check_protocols(&mut world, root, &config);
     config.timeline = timeline;
     if let Err(why) = config.check_buffer_limit([]) {
@@ -219,16 +218,8 @@ fn lower_run(
     let lesson = lesson::lower(&mut world, root, overrides, &config);
     let challenge = challenge::lower(&mut world, root, &config, overrides);
     let shell = shell::lower(&mut world, root, &config);
-    let mut setup = Setup {
-        config: Arc::new(config),
-        initial_leaders: std::mem::take(&mut world.initial_leaders),
-        environment: std::mem::take(&mut world.environment),
-        groups: std::mem::take(&mut world.group_setup),
-        focus: world.services.clone(),
-        external: None,
-    };
-    focus::lower(&mut world, root, &mut setup, playbook.as_ref());
-    focus::check(&mut world, &root.tables("expect"), &expectations, &setup);
+    focus::lower(&mut world, root, &mut config, playbook.as_ref());
+    focus::check(&mut world, &root.tables("expect"), &expectations, &config);
     Lowered {
         optional_history,
         python_clients: world.python_clients,
@@ -238,7 +229,7 @@ fn lower_run(
         lesson,
         challenge,
         shell,
-        setup,
+        config,
         expectations,
         playbook: playbook.unwrap_or_default(),
         view,
@@ -279,14 +270,13 @@ impl<'w> World<'w> {
             ancestry,
             brokers: Vec::new(),
             topics: Vec::new(),
-            initial_leaders: SortedMap::new(),
-            environment: Environment::default(),
+            idle_timeouts: Vec::new(),
             round_trip: SimSpan::ZERO,
             adds_acls: false,
             producers: Vec::new(),
             services: Focus::exact(Vec::new()),
             groups: Vec::new(),
-            group_setup: GroupSetup::default(),
+            source_loads: Vec::new(),
             entries_left: LOAD_ENTRIES_MAX,
             key_bytes_left: KEY_BYTES_MAX,
             samples: Vec::new(),

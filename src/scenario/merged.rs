@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use toml::{Table, Value};
 
-use crate::sim::config::ClientConfig;
-use crate::sim::config::environment::{ClientIndex, FailedSend};
+use crate::sim::config::{ClientConfig, OnFailed};
 
 use super::problem::{Diagnostics, Problems};
 use super::sources::Sources;
@@ -62,13 +61,8 @@ fn inline_config_file(table: &mut Table, scenario: &Scenario) {
     let given = given.map(|(key, value)| (key.clone(), value.as_str().into()));
     // A Kafka Connect configuration also sets the default of `on-failed`.
     let loads = table.get_mut("load").and_then(Value::as_array_mut);
-    let host = scenario
-        .setup
-        .environment
-        .client(ClientIndex::Producer(index));
-    for (load_index, load) in loads.into_iter().flatten().enumerate() {
-        let on_failed = host.loads.get(&load_index).and_then(|it| it.on_failed);
-        if let (Some(load), Some(FailedSend::Exit)) = (load.as_table_mut(), on_failed) {
+    for (load, own) in loads.into_iter().flatten().zip(&producer.loads) {
+        if let (Some(load), OnFailed::Exit) = (load.as_table_mut(), own.on_failed) {
             load.insert("on-failed".into(), "exit".into());
         }
     }

@@ -13,10 +13,9 @@ use crate::insight::verdict::expect::expectation::{Check, EventKind, Expectation
 use crate::insight::verdict::expect::limit::LimitKind;
 use crate::kafka::config::java;
 use crate::kafka::version::KafkaVersion;
-use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::focus::Service;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, Config, DURATION_MAX, Peer};
-use crate::sim::extension::Setup;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::{
@@ -118,7 +117,7 @@ pub(crate) struct Served {
 
 impl Served {
     /// Sorts a scenario's expectations into those that apply to real clients and those that do not.
-    fn new(all: &[Expectation], real: ProducerIndex, setup: &Setup, is_open_ended: bool) -> Self {
+    fn new(all: &[Expectation], real: ProducerIndex, config: &Config, is_open_ended: bool) -> Self {
         let mut served = Self {
             specs: Vec::new(),
             not_applicable: Vec::new(),
@@ -137,7 +136,7 @@ impl Served {
                 // The list's own name would claim more than is judged.
                 served.specs.push(Expectation::forbidding(seen, None));
                 served.not_applicable.push(RecordOutcome::describe(&unseen));
-            } else if applies(expectation, real, setup) {
+            } else if applies(expectation, real, config) {
                 served.specs.push(expectation.clone());
             } else {
                 served.not_applicable.push(name);
@@ -216,13 +215,7 @@ impl Scenario {
     /// Replaces this producer with real clients. A service name means its first instance.
     pub(crate) fn served(mut self, name: &str, is_open_ended: bool) -> Result<Self, String> {
         let producer = self.find_producer(name)?;
-        if self
-            .setup
-            .groups
-            .sources
-            .iter()
-            .any(|it| it.producer == producer)
-        {
+        if self.config.sources.iter().any(|it| it.producer == producer) {
             let name = escaped(name);
             return Err(format!(
                 "--as cannot replace `{name}`, because it has a `source`, and real consumers \
@@ -232,25 +225,24 @@ impl Scenario {
         if let Some(wider) = self.focused_on(&[Peer::Producer(producer)]) {
             self = wider;
         }
-        let served = Served::new(&self.expectations, producer, &self.setup, is_open_ended);
+        let served = Served::new(&self.expectations, producer, &self.config, is_open_ended);
         // Until the timeline starts, every time is out of reach.
         self.expectations = served.specs(SimTime::ZERO + DURATION_MAX, self.config.duration);
         self.served = Some(Arc::new(served));
-        self.setup.external = Some(producer);
+        self.config_mut().external = Some(producer);
         // Tracking more keys takes a replay.
         self.optional_history.clear();
         // Keep the principal, which can derive from security settings that are about to be removed.
         let client = ClientIndex::Producer(producer);
-        let principal = self.setup.environment.principal(&self.config, client);
-        let host = self.setup.environment.clients.entry(client);
-        host.or_default().principal = principal;
-        self.edit_config(|config| give_way(config, producer));
+        self.config_mut().producers[producer.index()].host.principal =
+            self.config.principal(client);
+        give_way(self.config_mut(), producer);
         // The settings of its table still hold for a service's other instances.
         let own = Service {
             name: name.to_owned(),
             producers: producer.0..producer.0 + 1,
         };
-        if self.setup.focus.services().contains(&own) {
+        if self.config.focus.services().contains(&own) {
             self.notes.retain(|note| note.producer != Some(producer));
         }
         // A rehearsal, captions and a challenge are written for the simulated producer.
@@ -260,7 +252,7 @@ impl Scenario {
 
     /// Makes the `no` lists of a served scenario count only the real clients' records.
     pub(crate) fn judging_only_real_clients(mut self) -> Self {
-        let real = self.setup.external;
+        let real = self.config.external;
         let specs = self
             .served
             .iter_mut()
@@ -275,7 +267,7 @@ impl Scenario {
 
     fn find_producer(&self, name: &str) -> Result<ProducerIndex, String> {
         let all = self.config.first_producers();
-        let services = self.setup.focus.services();
+        let services = self.config.focus.services();
         let own = all.iter().position(|it| it.name == name);
         let service = services.iter().find(|it| it.name == name);
         let found = own.map(|it| ProducerIndex(it as u16));
@@ -309,8 +301,7 @@ fn give_way(config: &mut Config, producer: ProducerIndex) {
 }
 
 /// Whether the expectation can be judged from what brokers observe.
-fn applies(expectation: &Expectation, real: ProducerIndex, setup: &Setup) -> bool {
-    let config = &*setup.config;
+fn applies(expectation: &Expectation, real: ProducerIndex, config: &Config) -> bool {
     match &expectation.check {
         Check::Metric(check) => pattern::expand(&check.path, config)
             .is_ok_and(|metrics| !metrics.iter().any(|it| it.needs_client(real, config))),
@@ -333,7 +324,7 @@ fn applies(expectation: &Expectation, real: ProducerIndex, setup: &Setup) -> boo
         }
         Check::No { outcomes, .. } => outcomes.iter().all(|it| is_seen_by_brokers(*it)),
         Check::Limit(limit) => {
-            let service = setup.focus.service_of(real);
+            let service = config.focus.service_of(real);
             limit.kind == LimitKind::MaxLag || !service.is_none_or(|it| limit.selects(&it.name))
         }
     }

@@ -204,7 +204,7 @@ impl Incident {
     fn configure_victim(&self, root: &mut Table, host: &Host, victims: &Victims) {
         let config = table(&self.document, "portable").remove("config");
         if let Some(config) = config
-            && let Some(service) = host.loaded.setup.focus.service_of(victims.producer)
+            && let Some(service) = host.loaded.config.focus.service_of(victims.producer)
         {
             let entries = [("name", service.name.as_str().into()), ("config", config)];
             let victim = Table::from_iter(entries.map(|(key, it)| (key.to_owned(), it)));

@@ -91,7 +91,7 @@ impl Assumptions {
             }
             let mut hosts = config
                 .broker_indices()
-                .map(|it| simulation.environment().broker(it));
+                .map(|it| simulation.config().broker_host(it));
             if hosts.any(|it| it.bandwidth.is_none()) {
                 unlimited.push(Resource::NetworkInterfaces);
             }

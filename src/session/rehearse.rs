@@ -223,7 +223,7 @@ impl Session {
         let mut line = line.clone();
         if let Ok(Parsed::Operation(operation, _)) = command::parse_line(&line.command, &self.names)
             && let Some(&Command::Producer(producer, ProducerFault::Crash)) = operation.command()
-            && let Some(service) = self.spec.scenario.setup.focus.service_of(producer)
+            && let Some(service) = self.spec.scenario.config.focus.service_of(producer)
             && service.producers.len() == 1
         {
             let name = shell_words::quote(&service.name);

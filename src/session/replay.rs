@@ -333,7 +333,7 @@ impl<'a> Replayer<'a> {
                 .map_err(|_problems| Skipped::Invalid)?,
         };
         if variation.seed > 0 {
-            scenario.edit_config(|config| config.seed = self.seed(variation.seed));
+            scenario.config_mut().seed = self.seed(variation.seed);
         }
         Ok(Session::start(
             self.run.spec_for(scenario),

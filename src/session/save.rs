@@ -75,7 +75,10 @@ impl Session {
     /// A temporary file beside `path` that was read back and reproduces the run.
     fn write_verified(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
         let mut scenario = Scenario::clone(&self.spec.scenario);
-        scenario.edit_config(|config| config.timeline.retain(|(at, it)| !self.spec.omits(*at, it)));
+        scenario
+            .config_mut()
+            .timeline
+            .retain(|(at, it)| !self.spec.omits(*at, it));
         let overrides = &mut scenario.origin.overrides;
         overrides.set.extend(self.detail_overrides());
         let typed: Vec<_> = self.spec.typed().cloned().collect();
@@ -84,7 +87,7 @@ impl Session {
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());
             let read = open(source, &Overrides::default());
-            if read.is_ok_and(|read| continued::continues(&read.setup, &scenario.setup, &typed)) {
+            if read.is_ok_and(|read| continued::continues(&read.config, &scenario.config, &typed)) {
                 return Ok(file);
             }
         }

@@ -111,7 +111,7 @@ impl Session {
             .map(|(_, it)| it)
             .chain(self.spec.typed().map(|it| &*it.operation));
         let mut sets = scenario.history_overrides(operations, self.simulation.config());
-        let focus = &scenario.setup.focus;
+        let focus = &scenario.config.focus;
         if !self.spec.omitted.is_empty() && !focus.named().is_empty() {
             let exact = focus.names(true, &scenario.config).concat();
             let exact: Vec<_> = exact.into_iter().map(str::to_owned).collect();

@@ -338,7 +338,7 @@ impl Session {
         producer: ProducerIndex,
         scenario: &'a Scenario,
     ) -> Result<&'a str, CommandProblem> {
-        let service = scenario.setup.focus.service_of(producer);
+        let service = scenario.config.focus.service_of(producer);
         service.map(|service| service.name.as_str()).ok_or_else(|| {
             let name = self.names.producer_name(producer);
             problem(format!("`{name}` was started by a command")).hint("change it with `deploy`")
@@ -353,12 +353,8 @@ impl Session {
     ) -> Result<Deploy, CommandProblem> {
         let name = self.names.producer_name(producer);
         let deploy = command::parse_deploy(name, changes.iter().copied(), &self.names)?;
-        let setup = &self.spec.scenario.setup;
-        let mut config = Config::clone(&setup.config);
-        let mut environment = setup.environment.clone();
-        deploy
-            .apply(&mut config, &mut environment)
-            .map_err(problem)?;
+        let mut config = Config::clone(&self.spec.scenario.config);
+        deploy.apply(&mut config).map_err(problem)?;
         if let Some((key, _)) = changes
             .iter()
             .find(|(key, value)| shown(key, value) != value)

@@ -8,19 +8,24 @@ mod added;
 pub(crate) mod buffer_limit;
 mod client;
 mod cluster;
-pub(crate) mod environment;
 mod estimates;
 pub(crate) mod focus;
+pub(crate) mod host;
 mod indices;
+pub(crate) mod source;
 
 use std::sync::Arc;
 
+use crate::kafka::acl::Acl;
 use crate::kafka::quota::Quota;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, TopicSettings};
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
-use crate::sim::ids::{BrokerIndex, GroupIndex, TopicIndex, TopicPartition};
+use crate::sim::config::focus::Focus;
+use crate::sim::config::host::ClientHost;
+use crate::sim::config::source::SourceConfig;
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::payload::KnownCurve;
 
@@ -68,6 +73,10 @@ pub struct Config {
     pub links: Vec<LinkOverride>,
     /// The link between every pair that no override names.
     pub link: LinkConfig,
+    /// Middleboxes between clients and brokers. The last entry that matches a link applies.
+    pub(crate) idle_timeouts: Vec<(Peer, Peer, SimSpan)>,
+    /// The initial ACLs, if brokers have an authorizer.
+    pub(crate) acls: Option<Vec<Acl>>,
     /// Topics, by [`TopicIndex`]: those of the cluster and names that only producers use.
     pub topics: Vec<TopicConfig>,
     /// Producers, by [`ProducerIndex`].
@@ -77,6 +86,12 @@ pub struct Config {
     /// Consumers, by [`crate::sim::ids::ConsumerIndex`], with each group's members adjacent.
     /// Members that scaling adds follow all others, and have no start time.
     pub consumers: Vec<ConsumerConfig>,
+    /// The consumers and producers that share a process.
+    pub(crate) sources: Vec<SourceConfig>,
+    /// The clients that are simulated record by record.
+    pub(crate) focus: Focus,
+    /// The producer that real clients replace.
+    pub(crate) external: Option<ProducerIndex>,
     /// The initial client quotas.
     pub quotas: Vec<Quota>,
     /// Command lines with their times, in time order.
@@ -154,6 +169,8 @@ pub struct TopicConfig {
 pub struct ExistingTopic {
     /// Replicas of each partition in assignment order; the first is the preferred leader.
     pub replicas: Vec<Vec<BrokerIndex>>,
+    /// The leader of each partition at time zero; `None` for the preferred leaders.
+    pub(crate) initial_leaders: Option<Vec<BrokerIndex>>,
     /// First offset of each partition's log.
     pub start_offsets: Vec<u64>,
     /// The effective topic configuration.
@@ -185,6 +202,7 @@ pub struct ProducerConfig {
     /// The rack of its host, if known, for counting cross-rack bytes. The client's `client.rack`
     /// takes precedence.
     pub rack: Option<String>,
+    pub(crate) host: ClientHost,
     /// The client's properties as written, to which later changes are applied.
     pub given: Vec<(String, String)>,
     /// When the application constructs the producer.
@@ -228,6 +246,13 @@ pub struct ConsumerConfig {
     pub name: String,
     /// The client's effective configuration.
     pub settings: ConsumerSettings,
+    /// The client's properties as written, which a deploy starts from.
+    pub(crate) given: Vec<(String, String)>,
+    /// The `group.instance.id` with which it starts, if it is a static member.
+    pub(crate) instance_id: Option<Arc<str>>,
+    pub(crate) host: ClientHost,
+    /// Whether it is only a slot, which a deploy has yet to make a member.
+    pub(crate) is_reserved: bool,
     /// Topics that it subscribes to, in ascending order, each once.
     pub topics: Vec<TopicIndex>,
     /// Millionths of records per second that its application can process; `None` takes no time.
@@ -240,6 +265,11 @@ pub struct ConsumerConfig {
 pub const FIRST_CLIENT_ID: &str = "producer-1";
 
 impl ProducerConfig {
+    /// Whether a load replaces its client after a number of records.
+    pub(crate) fn churns_clients(&self) -> bool {
+        self.loads.iter().any(|it| it.records_per_client.is_some())
+    }
+
     /// Whether a load waits for its acknowledgements or its commits before it sends more.
     pub(crate) fn waits_for_results(&self) -> bool {
         let waits = |it: &LoadConfig| it.await_acks != AwaitAcks::None || it.transaction.is_some();
@@ -278,6 +308,10 @@ pub struct LoadConfig {
     pub on_refused: OnRefused,
     /// The application's reaction when a callback reports an error.
     pub on_failed: OnFailed,
+    /// The time that the delivery callback takes for each record.
+    pub callback_time: SimSpan,
+    /// The records after which the application closes its client and creates another.
+    pub records_per_client: Option<u32>,
     /// Reduces the rate while a metric is above a threshold.
     pub throttle: Option<Throttle>,
     /// Records after which the load ends; `None` goes on to the end of the run.
@@ -444,6 +478,17 @@ pub enum OnFailed {
     Resend,
     /// Puts the record in the local queue.
     Spill,
+    /// The process ends without `flush()` or `close()`.
+    Exit,
+    /// The record is given up, and a source commits past it.
+    Skip,
+}
+
+impl OnFailed {
+    /// Whether the application keeps a failed record.
+    pub(crate) const fn keeps_record(self) -> bool {
+        matches!(self, Self::Resend | Self::Spill)
+    }
 }
 
 /// Slow down while a sampled metric is above a bound.

@@ -31,7 +31,7 @@ mod view;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::log_event::{ConsumerEvent, NetworkEvent};
 use crate::sim::fact::{Disconnect, Exception, Fact};
 use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};

@@ -31,9 +31,7 @@ mod wire;
 
 use std::collections::VecDeque;
 
-use crate::compact::SortedMap;
 use crate::sim::command::ProducerFault;
-use crate::sim::config::environment::LoadWork;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
@@ -86,8 +84,6 @@ pub struct Producer {
     /// When its current or last process started.
     process_start: SimTime,
     incarnation: u16,
-    /// Overrides by load index.
-    work: SortedMap<usize, LoadWork>,
     clients_created: u64,
     /// By load index: the read position in the topic that the load replays.
     replays: Vec<ReplayPosition>,
@@ -148,7 +144,6 @@ impl Producer {
             run_at: SimTime::NEVER,
             kill_at: SimTime::NEVER,
             stalled: VecDeque::new(),
-            work: SortedMap::new(),
             clients_created: 0,
             replays: vec![ReplayPosition::default(); producer.loads.len()],
             has_source: false,
@@ -378,7 +373,7 @@ impl Producer {
         self.replays.fill(ReplayPosition::default());
         let application =
             Application::new(ctx.config, (self.me, &self.keys), ctx.now, self.incarnation);
-        let application = self.application.insert(application.with_work(&self.work));
+        let application = self.application.insert(application);
         if self.rate_set.is_some() {
             application.set_rate(self.rate_set, ctx.now);
         }

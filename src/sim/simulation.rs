@@ -39,11 +39,9 @@ use std::sync::Arc;
 use crate::sim::cluster::Cluster;
 use crate::sim::command::operation::{Operation, RequestDelay};
 use crate::sim::command::tool::StoredQuotas;
-use crate::sim::config::environment::{ClientIndex, Environment};
 use crate::sim::config::focus::Focus;
 use crate::sim::config::{Config, Peer};
 use crate::sim::consumer::Consumer;
-use crate::sim::extension::Setup;
 use crate::sim::fact::Fact;
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
@@ -70,10 +68,6 @@ const TICK: SimSpan = SimSpan::from_nanos(1);
 #[derive(Clone, Debug)]
 pub struct Simulation {
     pub(super) config: Arc<Config>,
-    /// Like `config`, as deploys have changed it.
-    environment: Arc<Environment>,
-    /// Clients outside it never start.
-    focus: Focus,
     /// Set if real clients take part.
     external: Option<Box<external::External>>,
     /// Deploys and `set producer` commands so far.
@@ -145,25 +139,15 @@ pub enum Progress {
 impl Simulation {
     /// A simulation at time zero.
     pub fn new(config: Arc<Config>) -> Self {
-        Self::from_setup(&config.into())
-    }
-
-    /// A simulation of the setup at time zero.
-    pub fn from_setup(setup: &Setup) -> Self {
-        let config = Arc::clone(&setup.config);
         let ranks = Rank::count(&config);
         let mut queue = EventQueue::new(ranks);
-        let network = Network::new(&config, &setup.environment);
-        let cluster = Cluster::new(setup, &mut queue);
+        let network = Network::new(&config);
+        let cluster = Cluster::new(&config, &mut queue);
 
         let (keys, key_tallies, key_tables) = keys_of_loads(&config);
         let producers = (0_u16..)
             .zip(keys)
-            .map(|(index, keys)| {
-                let me = ProducerIndex(index);
-                let host = setup.environment.client(ClientIndex::Producer(me));
-                Producer::new(&config, &network, me, keys).with_work(host.loads)
-            })
+            .map(|(index, keys)| Producer::new(&config, &network, ProducerIndex(index), keys))
             .collect();
         let consumers = (0..config.consumers.len() as u16)
             .map(|index| Consumer::new(&config, ConsumerIndex(index)))
@@ -174,8 +158,6 @@ impl Simulation {
         outbox.reserve_ranks(ranks);
 
         let mut simulation = Self {
-            environment: Arc::new(setup.environment.clone()),
-            focus: setup.focus.clone(),
             external: None,
             reconfigurations: 0,
             releases: Vec::new(),
@@ -184,7 +166,7 @@ impl Simulation {
             consumers,
             cluster,
             network,
-            access: Access::new(&config, &setup.environment),
+            access: Access::new(&config),
             request_delays: Vec::new(),
             failing_scrapes: Vec::new(),
             requests: Requests::default(),
@@ -204,13 +186,13 @@ impl Simulation {
             barriers: VecDeque::new(),
             ending: Ending::Ahead,
             handled: 0,
-            config,
+            config: Arc::clone(&config),
         };
 
-        simulation.apply_group_setup(&setup.groups);
-        match setup.external {
-            Some(producer) => simulation.admit_real_clients(producer, &setup.config.timeline),
-            None => simulation.submit_timeline(&setup.config.timeline, SimSpan::ZERO),
+        simulation.connect_consumers(&config);
+        match config.external {
+            Some(producer) => simulation.admit_real_clients(producer, &config.timeline),
+            None => simulation.submit_timeline(&config.timeline, SimSpan::ZERO),
         }
         simulation.start_clients();
         simulation
@@ -224,7 +206,7 @@ impl Simulation {
 
     fn start_clients(&mut self) {
         let config = Arc::clone(&self.config);
-        let focus = self.focus.clone();
+        let focus = &config.focus;
         for index in 0..config.first_producers().len() as u16 {
             self.begin_replays(SimTime::ZERO, ProducerIndex(index));
         }
@@ -240,13 +222,13 @@ impl Simulation {
     }
 
     #[inline]
-    pub(crate) const fn focus(&self) -> &Focus {
-        &self.focus
+    pub(crate) fn focus(&self) -> &Focus {
+        &self.config.focus
     }
 
     /// The producers that are not in the background.
     pub(crate) fn exact_producers(&self) -> impl Iterator<Item = ProducerIndex> + Clone {
-        self.focus.producers(&self.config)
+        self.config.focus.producers(&self.config)
     }
 
     /// The run's configuration, including the producers and topics that commands have added.

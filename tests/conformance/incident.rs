@@ -46,7 +46,7 @@ pub fn open(seconds: f64, rest: &str) -> Scenario {
 
 impl Run {
     pub fn new(seconds: f64, rest: &str) -> Self {
-        let mut simulation = Simulation::from_setup(&open(seconds, rest).setup);
+        let mut simulation = Simulation::new(open(seconds, rest).config.clone());
         let _ = simulation.advance_to(simulation.end(), u64::MAX);
         let mut output = EventBatch::default();
         simulation.drain(&mut output);

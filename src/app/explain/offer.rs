@@ -138,7 +138,7 @@ fn transfers(user: &Settings, scenario: &Scenario) -> Vec<Transfer> {
     // These belong to the user's cluster, and can hold secrets.
     let connection = pattern!(r"^(bootstrap|sasl|ssl|security|metadata\.broker)\.|\.(id|rack)$");
     let mut all: Vec<Transfer> = Vec::new();
-    for service in scenario.setup.focus.services() {
+    for service in scenario.config.focus.services() {
         let producer = &scenario.config.producers[usize::from(service.producers.start)];
         let client = producer.client.component();
         for (name, key) in client.keys() {

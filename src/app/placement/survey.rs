@@ -64,19 +64,19 @@ fn is_slow(config: &Config) -> bool {
 
 pub(super) fn survey(setting: &Setting<'_>) -> Result<Host, String> {
     let (loaded, reference, shown) = open_host(setting)?;
-    let named = loaded.setup.focus.named();
+    let named = loaded.config.focus.named();
     let is_focused = !named.is_empty()
         || match setting.detail {
             Detail::Focused(_) => true,
             Detail::Quick => {
-                loaded.setup.focus.services().len() > 1 + BYSTANDERS && is_slow(&loaded.config)
+                loaded.config.focus.services().len() > 1 + BYSTANDERS && is_slow(&loaded.config)
             }
             Detail::AsWritten | Detail::Exact => false,
         };
     let focus = is_focused.then(|| named.to_vec());
     let mut healthy = loaded.without_timeline();
     if is_focused {
-        healthy.setup.set_focus(Vec::new(), &[]);
+        healthy.config_mut().set_focus(Vec::new(), &[]);
     }
     let mut session = Session::open(healthy, Memory::ForwardsOnly);
     let [(acked_before, before), (acked, after)] = [1, 2].map(|it| {

@@ -236,7 +236,7 @@ impl<'a> Trial<'a> {
         let scenario = self.load(&incident.on(&self.host, victims))?;
         let opening = (self.setting.player == Some(Mode::Operator)).then(|| {
             let mut victims = victims.clone();
-            victims.counted = counted(&scenario.setup.focus, &scenario.config);
+            victims.counted = counted(&scenario.config.focus, &scenario.config);
             Opening::start(incident.on(&self.host, &victims), &self.setting)
         });
         Ok((scenario, opening))

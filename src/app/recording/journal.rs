@@ -56,6 +56,5 @@ pub(super) fn split(
         config.admit_action(action);
     }
     saved.name.clone_from(&original.name);
-    saved.setup.config = Arc::clone(&saved.config);
     Ok((saved, journal))
 }

@@ -19,8 +19,7 @@ use crate::os::{input, print_error};
 use crate::scenario::guesses::MARK;
 use crate::scenario::relocate::reference;
 use crate::scenario::{ProducerFile, open_producer_file};
-use crate::sim::config::THREADS_MAX;
-use crate::sim::config::environment::FailedSend;
+use crate::sim::config::{OnFailed, THREADS_MAX};
 use crate::sim::time::SimSpan;
 use crate::text::pattern::pattern;
 use crate::text::strings::{abridged, escaped};
@@ -44,7 +43,7 @@ impl Producer {
         self.file.as_ref()?.client.transactional_id()
     }
 
-    fn on_failed(&self) -> Option<FailedSend> {
+    fn on_failed(&self) -> Option<OnFailed> {
         let file = self.file.as_ref()?;
         Some(file.imported.tolerance?.on_failed(&file.client))
     }
@@ -478,7 +477,7 @@ impl Loads<'_> {
                 "or { records = 500 }",
             );
         }
-        match producer.filter(|it| it.on_failed() == Some(FailedSend::Exit)) {
+        match producer.filter(|it| it.on_failed() == Some(OnFailed::Exit)) {
             Some(Producer { path: None, .. }) => out.set("on-failed", quoted("exit")),
             // `config-file` implies it.
             Some(_) => out.line("# on-failed = \"exit\""),

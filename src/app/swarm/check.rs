@@ -9,7 +9,7 @@ use super::invariant::{Broken, Invariant, violation};
 use super::{consumers, delivery, sources, transactions};
 use crate::insight::observation::ledger::{Audit, DuplicateCause};
 use crate::sim::Simulation;
-use crate::sim::config::{AtEnd, OnFailed, Peer};
+use crate::sim::config::{AtEnd, Peer};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{PartitionView, ProcessState, ThreadState};
@@ -153,7 +153,7 @@ fn callbacks(run: &Observed, producer: ProducerIndex) -> Option<Broken> {
     let mut loads = producer_config.loads.iter();
     let is_counted = loads
         .clone()
-        .all(|load| load.on_failed == OnFailed::Count && load.records_max.is_some());
+        .all(|load| !load.on_failed.keeps_record() && load.records_max.is_some());
     let is_simple = is_counted && producer_config.script.is_empty() && !watch.is_restarted;
     let view = &run.producers[producer.index()];
     let is_done = view

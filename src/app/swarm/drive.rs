@@ -10,7 +10,6 @@ use super::watch::Watch;
 use crate::compact::SortedMap;
 use crate::insight::observation::ledger::Ledger;
 use crate::sim::config::{Config, HistoryDetail, ProducerConfig};
-use crate::sim::extension::Setup;
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
@@ -66,13 +65,10 @@ fn with_batch_history(config: &Config) -> Arc<Config> {
 }
 
 /// Runs to the end in slices from a nanosecond to a second and a half.
-pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
+pub(super) fn observe(config: &Config, seed: u64) -> Observed {
     let mut rng = Random::new(seed, Stream::Slices);
-    let config = &with_batch_history(&setup.config);
-    let mut simulation = Simulation::from_setup(&Setup {
-        config: Arc::clone(config),
-        ..setup.clone()
-    });
+    let config = &with_batch_history(&config);
+    let mut simulation = Simulation::new(Arc::clone(config));
     let mut audit = RecordAudit::new(config.producers.len());
     let mut watch = Watch::new(&simulation);
     let mut ledger = Ledger::new(config);
@@ -122,8 +118,8 @@ pub(super) fn observe(setup: &Setup, seed: u64) -> Observed {
 }
 
 /// Running in one step must give the same digest.
-pub(super) fn replay(setup: &Setup, run: &Observed) -> Option<Broken> {
-    let mut simulation = Simulation::from_setup(setup);
+pub(super) fn replay(config: &Config, run: &Observed) -> Option<Broken> {
+    let mut simulation = Simulation::new(Arc::new(config.clone()));
     let _ended = simulation.advance_to(simulation.end(), u64::MAX);
     let sliced = run.digest;
     let whole = simulation.digest();

@@ -248,7 +248,7 @@ fn check_files(args: &SwarmArgs, interrupted: &AtomicBool) -> Exit {
         match opened {
             Ok((name, scenario)) => {
                 let (Verdict { broken, .. }, coverage) =
-                    super::judge_run(&scenario.setup, super::Ending::Open);
+                    super::judge_run(&scenario.config, super::Ending::Open);
                 total.merge(&coverage);
                 exit = exit.merge(report_file(&mut text, &name, &broken));
             }

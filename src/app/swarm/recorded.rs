@@ -192,7 +192,7 @@ pub(super) fn record(args: &SwarmArgs, file: &Path) -> Result<Exit, Exit> {
 
 fn judge_source(source: &Source) -> (Verdict, Coverage) {
     match open(source.clone(), &Overrides::default()) {
-        Ok(scenario) => judge_run(&scenario.setup, Ending::Open),
+        Ok(scenario) => judge_run(&scenario.config, Ending::Open),
         Err(problems) => super::failed(Invariant::Loads, problems.to_string()),
     }
 }

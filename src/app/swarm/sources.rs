@@ -9,7 +9,7 @@ use crate::kafka::api::Api;
 use crate::kafka::settings::{IsolationLevel, OffsetReset};
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::config::ClientConfig;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 

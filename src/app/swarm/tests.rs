@@ -54,7 +54,7 @@ config.auto.offset.reset = "earliest"
 config.isolation.level = "read_committed"
 "#;
 
-fn healthy(transaction_version: &str) -> (Setup, Observed) {
+fn healthy(transaction_version: &str) -> (Config, Observed) {
     let text = SCENARIO.replace("VERSION", transaction_version);
     let source = Source::Text {
         name: "healthy".to_owned(),
@@ -62,14 +62,14 @@ fn healthy(transaction_version: &str) -> (Setup, Observed) {
     };
     let scenario = scenario::open(source, &Overrides::default())
         .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
-    let run = drive::observe(&scenario.setup, 1);
+    let run = drive::observe(&scenario.config, 1);
     assert_eq!(
-        judge_observed(&scenario.setup, &run, Ending::Healed)
+        judge_observed(&scenario.config, &run, Ending::Healed)
             .0
             .broken,
         []
     );
-    (scenario.setup.clone(), run)
+    (Config::clone(&scenario.config), run)
 }
 
 fn log(run: &mut Observed) -> &mut Vec<LogBatch> {
@@ -100,7 +100,7 @@ fn duplicate(run: &mut Observed, producer: ProducerIndex, retries: u64) {
 }
 
 /// The match is exhaustive, so a new invariant does not compile until it has a corruption here.
-fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
+fn corrupt(invariant: Invariant, config: &Config, run: &mut Observed) -> Verdict {
     let partition = run.partitions[0].index;
     let at = run.simulation.now();
     let mut output = EventBatch::default();
@@ -170,7 +170,7 @@ fn corrupt(invariant: Invariant, setup: &Setup, run: &mut Observed) -> Verdict {
     run.ledger.observe_batch(&output);
     run.watch.observe(&output, &run.simulation);
     run.watch.check_offsets(&run.partitions, &run.simulation);
-    judge_observed(setup, run, Ending::Healed).0
+    judge_observed(config, run, Ending::Healed).0
 }
 
 fn partition_watch(run: &mut Observed) -> &mut watch::PartitionWatch {
@@ -188,9 +188,9 @@ fn result(run: &Observed, invariant: Invariant, exemption: Exemption) -> (bool, 
 
 #[test]
 fn every_invariant_fires_on_a_corrupted_observation() {
-    let (setup, run) = healthy("1");
+    let (config, run) = healthy("1");
     let silent = Invariant::iter().filter(|invariant| {
-        let verdict = corrupt(*invariant, &setup, &mut run.clone());
+        let verdict = corrupt(*invariant, &config, &mut run.clone());
         verdict.broken.iter().all(|v| v.invariant != *invariant)
     });
     assert_eq!(silent.collect::<Vec<_>>(), []);
@@ -259,7 +259,7 @@ fn a_skipped_marker_exempts_only_its_partition_and_producer_id() {
         text: text.to_owned(),
     };
     let scenario = scenario::open(source, &Overrides::default()).unwrap();
-    let skipped = drive::observe(&scenario.setup, 1);
+    let skipped = drive::observe(&scenario.config, 1);
     let fires = |run: &Observed, invariant| result(run, invariant, Exemption::SkippedMarker);
     assert_eq!(check::check(&skipped, Ending::Healed).0, []);
     assert_eq!(fires(&skipped, Invariant::Atomicity), (false, 2));

@@ -133,6 +133,8 @@ fn load(tool: &KafkaProducerPerfTest, topic: TopicIndex, rate: Rate) -> LoadConf
         records_max: Some(tool.num_records),
         at_end: AtEnd::Close,
         transaction: None,
+        callback_time: SimSpan::ZERO,
+        records_per_client: None,
     }
 }
 

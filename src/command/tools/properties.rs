@@ -7,7 +7,7 @@ use crate::compact::SortedMap;
 use crate::kafka::config::shown;
 use crate::kafka::listeners::SecurityProtocol;
 use crate::sim::Simulation;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::ids::BrokerIndex;
 
 /// The address at which brokers see every client.
@@ -55,7 +55,7 @@ fn add_listeners(all: &mut Properties, simulation: &Simulation) {
     let is_tool = |it: &_| matches!(*it, ClientIndex::Producer(it) if config.is_tool(it));
     let producers = config.producer_indices().map(ClientIndex::Producer);
     for client in producers.chain(ClientIndex::all(config)) {
-        let protocol = SecurityProtocol::of(simulation.environment().transport(config, client));
+        let protocol = SecurityProtocol::of(simulation.config().transport(client));
         if !is_tool(&client) && !protocols.contains(&protocol) {
             protocols.push(protocol);
         }

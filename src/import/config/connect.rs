@@ -5,8 +5,7 @@
 
 use crate::import::document::Entry;
 use crate::import::pattern;
-use crate::sim::config::ClientConfig;
-use crate::sim::config::environment::FailedSend;
+use crate::sim::config::{ClientConfig, OnFailed};
 
 use super::Imported;
 use super::names::normalized;
@@ -21,12 +20,12 @@ pub(crate) enum Tolerance {
 
 impl Tolerance {
     /// Tolerance covers the producer's errors from 3.2 (KIP-779), and never in a transaction.
-    pub(crate) fn on_failed(self, client: &ClientConfig) -> FailedSend {
+    pub(crate) fn on_failed(self, client: &ClientConfig) -> OnFailed {
         let is_covered = client.transactional_id().is_none()
             && client.java().is_none_or(|it| it.version.at_least(3, 2));
         match self {
-            Self::All if is_covered => FailedSend::Skip,
-            _ => FailedSend::Exit,
+            Self::All if is_covered => OnFailed::Skip,
+            _ => OnFailed::Exit,
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind};
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::{Symptom, SymptomKind};
 
 /// What a sentence says, whatever its numbers.

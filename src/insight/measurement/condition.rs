@@ -9,7 +9,7 @@ use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::command::operation::Credential;
 use crate::sim::config::DURATION_MAX;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};

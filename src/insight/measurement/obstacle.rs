@@ -18,7 +18,7 @@ use crate::kafka::quota::{Quota, quota_of};
 use crate::kafka::rdkafka_metric::{RdkafkaBrokerMetric, WindowField};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Call, Config, Peer};
 use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::fact::{BlockedOn, BrokerState, LinkState, Node};

@@ -283,7 +283,7 @@ mod tests {
         let mut config = world();
         config.producers.push(rdkafka("clicks", |_| {}));
         let config = Arc::new(config);
-        let mut simulation = Simulation::from_setup(&Arc::clone(&config).into());
+        let mut simulation = Simulation::new(Arc::clone(&config));
         let _ = simulation.advance_to(SimTime::from_seconds(1), u64::MAX);
         let mut insight = Insight::new(&config, simulation.focus(), &Arc::default());
         insight.sample(&simulation);

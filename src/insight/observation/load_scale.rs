@@ -8,7 +8,6 @@ use crate::insight::observation::placing::{Placer, Placing, placers};
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::config::{ClientConfig, Config, LoadConfig, Peer, RATE_MAX, Rate, TransactionEnd};
-use crate::sim::extension::Setup;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::view::ProducerView;
 
@@ -78,19 +77,18 @@ impl LoadScale {
     }
 
     /// With `is_secret`, only each load's first rate counts, since a surge can be a hidden fault.
-    pub(crate) fn of(setup: &Setup, is_secret: bool) -> Self {
-        let config = &setup.config;
+    pub(crate) fn of(config: &Config, is_secret: bool) -> Self {
         let ends_early = |load: &LoadConfig| {
             let rate = scheduled_rate(load, false).unwrap_or(f64::INFINITY);
             let records = rate * config.duration.as_seconds() * EARLY;
             load.records_max.is_some_and(|it| it as f64 <= records)
         };
         let mut loads = config.producers.iter().flat_map(|it| &it.loads);
-        let shows_totals = setup.external.is_none() && loads.all(ends_early);
+        let shows_totals = config.external.is_none() && loads.all(ends_early);
         let commanded = if is_secret {
             SortedMap::new()
         } else {
-            commanded_rates(setup)
+            commanded_rates(config)
         };
 
         let mut offered = vec![Offered::default(); config.topics.len()];
@@ -196,14 +194,13 @@ pub(crate) fn scheduled_rate(load: &LoadConfig, is_first: bool) -> Option<f64> {
 }
 
 /// The highest rate that the timeline gives each producer.
-fn commanded_rates(setup: &Setup) -> SortedMap<ProducerIndex, f64> {
+fn commanded_rates(config: &Config) -> SortedMap<ProducerIndex, f64> {
     let mut rates = SortedMap::new();
-    let steps = setup
-        .config
+    let steps = config
         .timeline
         .iter()
         .flat_map(|(_, it)| it.commands.iter());
-    for assignment in steps.flat_map(|it| it.effects(&setup.config).assignments) {
+    for assignment in steps.flat_map(|it| it.effects(&config).assignments) {
         if let Property::Setting(PropertyOwner::Host(Peer::Producer(producer)), key) =
             assignment.property
             && key == RATE

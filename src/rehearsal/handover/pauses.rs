@@ -8,7 +8,7 @@ use crate::insight::observation::names;
 use crate::rehearsal::log::Entry;
 use crate::sim::Simulation;
 use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};

@@ -13,7 +13,7 @@ use crate::sim::command::property::{
     RECORDS_PER_CLIENT, Value,
 };
 use crate::sim::command::{Command, LinkFault};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, LoadConfig, Peer, ValueConfig};
 use crate::sim::fact::{BrokerState, LinkState};
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
@@ -80,8 +80,8 @@ impl Property {
         };
         let is_user = |client, name: &str| {
             simulation
-                .environment()
-                .principal(config, client)
+                .config()
+                .principal(client)
                 .is_some_and(|it| acl::principal(&it) == acl::principal(name))
         };
         let brokers = || {

@@ -3,7 +3,7 @@
 use super::line::Line;
 use crate::insight::observation::events::log::producer_of;
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Fact;
 
 /// The fields of `fact`, with indices resolved to names.

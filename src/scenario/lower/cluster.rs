@@ -108,7 +108,7 @@ fn broker(
 ) -> BrokerConfig {
     // The broker's own value where it has one, else the cluster's.
     let of = |name: &str| own.filter(|own| own.has(name)).copied().unwrap_or(cluster);
-    environment::broker(world, of);
+    let host = environment::broker(world, of);
     let append_rate = environment::positive_rate(world, &of("append-rate"), "append-rate");
 
     if let Some(own) = own {
@@ -126,6 +126,7 @@ fn broker(
             .map(str::to_owned)
             .or_else(|| Some(escaped(&settings.get("broker.rack")?.value))),
         append_rate,
+        host,
         request_time: of("request-time")
             .duration("request-time")
             .unwrap_or(SimSpan::ZERO),
@@ -201,7 +202,6 @@ pub(super) fn default_link(world: &mut World<'_>, root: Fields<'_>) -> LinkConfi
     let link = fields.map_or(default, |fields| link(world, fields, default));
     let idle_timeout = fields.and_then(|fields| fields.duration("idle-timeout"));
     world
-        .environment
         .idle_timeouts
         .extend(idle_timeout.map(|it| (Peer::Any, Peer::Any, it)));
     world.round_trip = link.latency.times(2);
@@ -230,7 +230,6 @@ pub(super) fn links(
             for b in &ends[1] {
                 links.push(LinkOverride { a: *a, b: *b, link });
                 world
-                    .environment
                     .idle_timeouts
                     .extend(fields.duration("idle-timeout").map(|it| (*a, *b, it)));
             }

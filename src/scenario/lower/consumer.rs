@@ -1,20 +1,17 @@
 //! Converts a scenario's `[[consumer]]` and `source` tables to validated consumer groups, client
 //! settings and application behaviour.
 
-use std::ops::Range;
-
 use crate::compact::Sort;
 use crate::import::config::Selection;
 use crate::kafka::config;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::ConsumerSettings;
-use crate::kafka::transport::ClientTransport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::command::deploy::check_instance_id;
-use crate::sim::config::environment::{ClientHost, ClientIndex};
+use crate::sim::config::host::ClientHost;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig, ProducerConfig};
-use crate::sim::ids::{ConsumerIndex, GroupIndex, TopicIndex};
+use crate::sim::ids::{GroupIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 use super::config_file::import;
@@ -105,13 +102,18 @@ pub(super) fn consumers<'a>(
             name: String::new(),
             settings: client(world, &plan.fields, &mut given),
             topics: topics(world, &plan.fields),
+            given: given.pairs(),
+            instance_id: None,
+            host: ClientHost::default(),
+            is_reserved: false,
             micro_records_per_second: None,
             start: SimTime::ZERO,
         };
-        let first = match plan.source {
+        let mut first = match plan.source {
             Some(_) => first,
             None => with_application(world, plan.fields, first),
         };
+        first.host = host(world, plan);
         let before = consumers
             .iter()
             .filter(|consumer| consumer.group == first.group)
@@ -123,13 +125,8 @@ pub(super) fn consumers<'a>(
             name: format!("{}-{number}", groups[*group].name),
             ..first.clone()
         }));
-        let host = host(world, plan, &given);
-        for member in index..consumers.len() {
-            let client = ClientIndex::Consumer(ConsumerIndex(member as u16));
-            environment::add_client(world, client, &host);
-        }
         if first.settings.version.at_least(2, 3) {
-            instance_ids(world, &given, index..consumers.len());
+            instance_ids(world, &given, &mut consumers[index..]);
         }
         if let Some(tables) = plan.source {
             let members = (index, &mut consumers[index..]);
@@ -139,8 +136,8 @@ pub(super) fn consumers<'a>(
     (groups, consumers)
 }
 
-fn host(world: &mut World<'_>, plan: &Plan<'_>, given: &Settings) -> ClientHost {
-    let mut host = match plan.source {
+fn host(world: &mut World<'_>, plan: &Plan<'_>) -> ClientHost {
+    match plan.source {
         // The consumer of a `source` load logs in as its producer does.
         Some(source::Tables { producer, .. }) => {
             let name = producer.text("principal").or(producer.text("name"));
@@ -150,15 +147,11 @@ fn host(world: &mut World<'_>, plan: &Plan<'_>, given: &Settings) -> ClientHost 
             }
         }
         None => environment::client(world, &plan.fields),
-    };
-    let transport = |given: &[_]| ClientTransport::of(Component::Consumer, given);
-    host.transport = Some(transport(&given.pairs())).filter(|it| *it != transport(&[]));
-    host.given = given.pairs();
-    host
+    }
 }
 
 /// Gives the members of one table their `group.instance.id`, with a suffix if there are several.
-fn instance_ids(world: &mut World<'_>, given: &Settings, members: Range<usize>) {
+fn instance_ids(world: &mut World<'_>, given: &Settings, members: &mut [ConsumerConfig]) {
     let Some(setting) = given.get("group.instance.id") else {
         return;
     };
@@ -166,13 +159,12 @@ fn instance_ids(world: &mut World<'_>, given: &Settings, members: Range<usize>) 
     if let Err(label) = check_instance_id(id) {
         return world.problem(Problem::new("invalid `group.instance.id`").at(setting.span, label));
     }
-    for (number, index) in (1..).zip(members.clone()) {
-        let id = match members.len() {
-            1 => id.to_owned(),
-            _ => format!("{id}-{number}"),
-        };
-        let ids = &mut world.group_setup.instance_ids;
-        ids.insert(ConsumerIndex(index as u16), id.into());
+    let count = members.len();
+    for (number, member) in (1..).zip(members) {
+        member.instance_id = Some(match count {
+            1 => id.into(),
+            _ => format!("{id}-{number}").into(),
+        });
     }
 }
 

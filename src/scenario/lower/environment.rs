@@ -9,12 +9,8 @@ use crate::kafka::transport::{self, ClientTransport};
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::command::Command;
-use crate::sim::config::environment::{
-    BrokerHost, Capacity, ClientHost, ClientIndex, FailedSend, LoadWork,
-};
+use crate::sim::config::host::{BrokerHost, Capacity, ClientHost, ClientIndex};
 use crate::sim::config::{Config, ProducerConfig};
-use crate::sim::ids::BrokerIndex;
-use crate::sim::time::SimSpan;
 
 use super::{World, zero};
 
@@ -23,16 +19,12 @@ use super::{World, zero};
 const CLIENT_LIFE_ROUND_TRIPS: u64 = 7;
 
 /// Reads a broker's limits. `of` gives the table that decides a key.
-pub(super) fn broker<'a>(world: &mut World<'_>, of: impl Fn(&str) -> Fields<'a>) {
-    let host = BrokerHost {
+pub(super) fn broker<'a>(world: &mut World<'_>, of: impl Fn(&str) -> Fields<'a>) -> BrokerHost {
+    BrokerHost {
         bandwidth: positive_rate(world, &of("host-bandwidth"), "host-bandwidth"),
         recovery_rate: positive_rate(world, &of("recovery-rate"), "recovery-rate"),
         disk: capacity(world, &of, ("disk-size", "disk-used")),
         heap: capacity(world, &of, ("heap-size", "heap-used")),
-    };
-    if host != BrokerHost::default() {
-        let index = BrokerIndex(world.brokers.len() as u16);
-        world.environment.brokers.insert(index, host);
     }
 }
 
@@ -73,22 +65,14 @@ pub(super) fn client(world: &mut World<'_>, fields: &Fields<'_>) -> ClientHost {
     ClientHost {
         bandwidth: positive_rate(world, fields, "host-bandwidth"),
         principal: principal.map(str::to_owned),
-        ..ClientHost::default()
     }
 }
 
-/// Records a client's host settings, unless they are all defaults.
-pub(super) fn add_client(world: &mut World<'_>, client: ClientIndex, host: &ClientHost) {
-    if *host != ClientHost::default() {
-        world.environment.clients.insert(client, host.clone());
-    }
-}
-
+/// Reads a producer's host, and checks what its loads do around `send()`.
 pub(super) fn producer(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     config: &ProducerConfig,
-    on_failed: Option<FailedSend>,
 ) -> ClientHost {
     let mut host = client(world, fields);
     // The instances of one application share its credentials.
@@ -100,16 +84,11 @@ pub(super) fn producer(
             .or_else(|| fields.text("name").map(str::to_owned));
     }
     let mut callback_times = SortedMap::new();
-    for (index, (load, table)) in config.loads.iter().zip(fields.tables("load")).enumerate() {
-        let work = LoadWork {
-            callback_time: table.duration("callback-time").unwrap_or(SimSpan::ZERO),
-            records_per_client: table.whole("records-per-client"),
-            on_failed: super::load::failed_send(world, &table, &config.client, on_failed),
-        };
+    for (load, table) in config.loads.iter().zip(fields.tables("load")) {
         if *callback_times
             .entry(load.topic)
-            .or_insert(work.callback_time)
-            != work.callback_time
+            .or_insert(load.callback_time)
+            != load.callback_time
         {
             let problem = Problem::new(
                 "loads of one producer to the same topic need the same `callback-time`",
@@ -119,11 +98,8 @@ pub(super) fn producer(
                 "their records share batches",
             ));
         }
-        if let Some(records) = work.records_per_client {
+        if let Some(records) = load.records_per_client {
             check_churn(world, &table, config, records);
-        }
-        if work != LoadWork::default() {
-            host.loads.insert(index, work);
         }
     }
     host
@@ -173,32 +149,27 @@ fn check_churn(world: &mut World<'_>, table: &Fields<'_>, config: &ProducerConfi
 }
 
 /// The `[[acl]]` tables. Any of them, or `authorizer.class.name`, turns authorization on.
-pub(super) fn acls(world: &mut World<'_>, root: Fields<'_>) {
+pub(super) fn acls(world: &mut World<'_>, root: Fields<'_>) -> Option<Vec<Acl>> {
     let tables = root.tables("acl");
     let has_authorizer = world.brokers.iter().any(|broker| {
         transport::text(&broker.given, "authorizer.class.name").is_some_and(|it| !it.is_empty())
     });
-    if has_authorizer || !tables.is_empty() {
-        let acls = tables
-            .iter()
-            .flat_map(|table| acl_entries(world, table))
-            .collect();
-        world.environment.acls = Some(acls);
-    }
+    let acls = tables.iter().flat_map(|table| acl_entries(world, table));
+    (has_authorizer || !tables.is_empty()).then(|| acls.collect())
 }
 
 /// An authorizer without any ACL would deny everything, which is not what a team's broker
 /// configuration means. Unless the timeline adds ACLs, everybody starts with full access.
-pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &Config) {
+pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &mut Config) {
     let by_default = config
         .brokers
         .first()
         .and_then(|it| transport::text(&it.given, "allow.everyone.if.no.acl.found"));
-    if world.environment.acls.as_ref().is_some_and(Vec::is_empty)
+    if config.acls.as_ref().is_some_and(Vec::is_empty)
         && !world.adds_acls
         && by_default != Some("true")
     {
-        world.environment.acls = Some(Acl::allow_all());
+        config.acls = Some(Acl::allow_all());
         let note = Problem::new(
             "brokers have an authorizer but no ACL allows anything, so `User:*` is allowed everything",
         );
@@ -214,7 +185,7 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
     let brokers = config.brokers.iter().map(|it| Listeners::of(&it.given));
     let brokers: Vec<_> = brokers.collect();
     let found = ClientIndex::all(config).find_map(|client| {
-        let transport = world.environment.transport(config, client);
+        let transport = config.transport(client);
         let mismatch = brokers.iter().find_map(|it| it.mismatch(transport))?;
         Some((client, mismatch.client, mismatch.listener))
     });
@@ -238,19 +209,18 @@ pub(super) fn check_step(
     config: &Config,
     step: &Command,
 ) -> Result<(), String> {
-    let environment = &world.environment;
     if let Command::AddAcls(acls) = step {
         world.adds_acls |= acls.iter().any(|it| it.permission == Permission::Allow);
     }
     match step {
         Command::Credential(credential, _) => {
-            crate::sim::simulation::health::check_credential(config, environment, credential)
+            crate::sim::simulation::health::check_credential(config, credential)
         }
-        Command::AddAcls(_) | Command::RemoveAcls(_) if environment.acls.is_none() => Err(
+        Command::AddAcls(_) | Command::RemoveAcls(_) if config.acls.is_none() => Err(
             "brokers have no authorizer; add [[acl]] tables or set authorizer.class.name"
                 .to_owned(),
         ),
-        Command::ResizeHeap(broker, _) if environment.broker(*broker).heap.size.is_none() => {
+        Command::ResizeHeap(broker, _) if config.broker_host(*broker).heap.size.is_none() => {
             Err("the broker's heap is unlimited; set `heap-size`".to_owned())
         }
         _ => Ok(()),

@@ -8,24 +8,23 @@ use crate::insight::verdict::expect::limit::LimitKind;
 use crate::rehearsal::playbook::Playbook;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::sim::config::Peer;
-use crate::sim::extension::Setup;
+use crate::sim::config::{Config, Peer};
 use crate::text::{self, strings::nearest};
 
 use super::World;
 
-/// Sets the focus of `setup` and the services that its rehearsal counts, if the scenario has any.
+/// Sets the focus of `config` and the services that its rehearsal counts, if the scenario has any.
 pub(super) fn lower(
     world: &mut World<'_>,
     root: Fields<'_>,
-    setup: &mut Setup,
+    config: &mut Config,
     playbook: Option<&Playbook>,
 ) {
-    let counted = names(world, (root.table("rehearsal"), "services"), setup);
+    let counted = names(world, (root.table("rehearsal"), "services"), config);
     if !counted.is_empty() {
-        setup.focus.count_only(&counted);
+        config.focus.count_only(&counted);
     }
-    let named = names(world, (root.table("scenario"), "focus"), setup);
+    let named = names(world, (root.table("scenario"), "focus"), config);
     if named.is_empty() {
         return;
     }
@@ -33,20 +32,20 @@ pub(super) fn lower(
         let escalations = it.escalations.iter().flat_map(|it| &it.operations);
         escalations.chain(&it.solution.operations)
     });
-    let mut hosts = setup.clients_named(&setup.config, operations);
+    let mut hosts = config.clients_named(operations);
     hosts.append(&mut world.watched_clients);
-    setup.set_focus(named, &hosts);
+    config.set_focus(named, &hosts);
 }
 
 /// The services and groups in a list, each once.
 fn names(
     world: &mut World<'_>,
     (table, key): (Option<Fields<'_>>, &str),
-    setup: &Setup,
+    config: &Config,
 ) -> Vec<String> {
     let mut names = Vec::new();
     for item in table.iter().flat_map(|it| it.items(key)) {
-        match item.as_text().map(|name| resolve(name, key, setup)) {
+        match item.as_text().map(|name| resolve(name, key, config)) {
             Some(Ok(name)) if !names.contains(&name) => names.push(name),
             Some(Err(problem)) => world.problem(problem.at(item.span, "")),
             _ => {}
@@ -56,9 +55,8 @@ fn names(
 }
 
 /// The service or group that a name stands for. One producer stands for its service.
-fn resolve(name: &str, key: &str, setup: &Setup) -> Result<String, Problem> {
-    let config = &setup.config;
-    let focus = &setup.focus;
+fn resolve(name: &str, key: &str, config: &Config) -> Result<String, Problem> {
+    let focus = &config.focus;
     let services = focus.services().iter().map(|it| it.name.as_str());
     let known = services.chain(config.groups.iter().map(|it| it.name.as_str()));
     if known.clone().any(|it| it == name) {
@@ -82,14 +80,14 @@ pub(super) fn check(
     world: &mut World<'_>,
     tables: &[Fields<'_>],
     expectations: &[Expectation],
-    setup: &Setup,
+    config: &Config,
 ) {
-    if !setup.focus.is_partial() {
+    if !config.focus.is_partial() {
         return;
     }
     for expectation in expectations {
         let fields = &tables[expectation.table];
-        if let Some((key, name)) = background_client(expectation, setup) {
+        if let Some((key, name)) = background_client(expectation, config) {
             let label = format!("this includes `{name}`, which is not simulated");
             world.problem(
                 Problem::new("an expectation is outside the focus")
@@ -105,10 +103,9 @@ pub(super) fn check(
 /// A background service or group that an expectation is about, and the key that says so.
 fn background_client<'a>(
     expectation: &Expectation,
-    setup: &'a Setup,
+    config: &'a Config,
 ) -> Option<(&'static str, &'a str)> {
-    let config = &*setup.config;
-    let focus = &setup.focus;
+    let focus = &config.focus;
     let mut services = focus.background_services();
     let any = focus
         .background_services()

@@ -101,7 +101,7 @@ fn check_subjects(world: &mut World<'_>, fields: &Fields<'_>, kind: LimitKind, c
         "consumer group"
     } else {
         for (index, producer) in config.producer_indices().zip(&config.producers) {
-            let service = world.services.service_of(index);
+            let service = config.focus.service_of(index);
             let name = service.map_or(names::service(&producer.name), |it| &it.name);
             push_new(&mut known, name.to_owned());
         }

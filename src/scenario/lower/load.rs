@@ -3,7 +3,6 @@
 use crate::kafka::metric_name::ProducerMetric;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
-use crate::sim::config::environment::FailedSend;
 use crate::sim::config::{
     Arrival, AtEnd, AwaitAcks, ClientConfig, LoadConfig, LoadTransaction, OnFailed, OnFenced,
     OnRefused, Pacing, Rate, RateStep, Throttle, TransactionEnd,
@@ -20,6 +19,7 @@ pub(super) fn load(
     fields: &Fields<'_>,
     dialect: Dialect,
     client: &ClientConfig,
+    imported: Option<OnFailed>,
 ) -> LoadConfig {
     let name = fields.text("topic").unwrap_or("?");
     let topic = world.topic(name, fields.span_of("topic"), dialect);
@@ -52,12 +52,9 @@ pub(super) fn load(
         await_acks: await_acks(fields),
         polling,
         on_refused,
-        on_failed: match fields.text("on-failed") {
-            // A source resends by returning to its committed offsets.
-            Some("resend") if !fields.has("source") => OnFailed::Resend,
-            Some("spill") => OnFailed::Spill,
-            _ => OnFailed::Count,
-        },
+        on_failed: on_failed(world, fields, client, imported),
+        callback_time: fields.duration("callback-time").unwrap_or(SimSpan::ZERO),
+        records_per_client: fields.whole("records-per-client"),
         throttle: throttle(world, fields),
         records_max: fields.whole("records"),
         at_end: at_end(world, fields),
@@ -65,25 +62,28 @@ pub(super) fn load(
     }
 }
 
-/// The part of `on-failed` that `LoadConfig` cannot hold. `imported` is the framework's default.
-pub(super) fn failed_send(
+/// Reads `on-failed`. `imported` is the framework's default.
+fn on_failed(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     client: &ClientConfig,
-    imported: Option<FailedSend>,
-) -> Option<FailedSend> {
+    imported: Option<OnFailed>,
+) -> OnFailed {
     match fields.text("on-failed").filter(|_| fields.has("on-failed")) {
-        None => imported,
-        Some("exit") => Some(FailedSend::Exit),
+        None => imported.unwrap_or(OnFailed::Count),
+        // A source resends by returning to its committed offsets.
+        Some("resend") if !fields.has("source") => OnFailed::Resend,
+        Some("spill") => OnFailed::Spill,
+        Some("exit") => OnFailed::Exit,
         Some("count") if fields.has("source") => {
             if client.transactional_id().is_some() {
                 let problem = Problem::new("a transactional `source` cannot skip a failed record");
                 let label = "the failure aborts its transaction; expected \"resend\" or \"exit\"";
                 world.problem(problem.at(fields.span_of("on-failed"), label));
             }
-            Some(FailedSend::Skip)
+            OnFailed::Skip
         }
-        Some(_) => None,
+        Some(_) => OnFailed::Count,
     }
 }
 

@@ -227,11 +227,9 @@ pub(super) fn escalations(
 
 /// The subjects that `about` lists.
 fn subjects(world: &mut World<'_>, nodes: &[Node], names: &Names, config: &Config) -> Vec<Subject> {
-    let environment = world.environment.clone();
     let directory = Directory {
         names,
         config,
-        environment: &environment,
         aliases: &[],
     };
     let parse = |text: &str| {

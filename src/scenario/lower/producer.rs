@@ -11,8 +11,8 @@ use crate::kafka::version::KafkaVersion;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::set;
-use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::focus::Service;
+use crate::sim::config::host::ClientHost;
 use crate::sim::config::{ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, THREADS_MAX};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -105,7 +105,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
         .tables("load")
         .iter()
         .take(THREADS_MAX as usize + 1)
-        .map(|load| load::load(world, load, dialect, &client))
+        .map(|load| load::load(world, load, dialect, &client, on_failed))
         .collect();
     let script = script::script(world, &fields, dialect);
     let start = world.moment(&fields, "start").unwrap_or(SimTime::ZERO);
@@ -130,7 +130,8 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
             .diagnostics
             .note(note.at(fields.span, "no load or script"));
     }
-    let first = ProducerConfig {
+    let mut first = ProducerConfig {
+        host: ClientHost::default(),
         name: String::new(),
         rack: client
             .java()
@@ -149,14 +150,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
             .collect(),
         curves: Arc::new([]),
     };
-    let host = environment::producer(world, &fields, &first, on_failed);
-    for index in plan.first..plan.first + plan.names.len() {
-        environment::add_client(
-            world,
-            ClientIndex::Producer(ProducerIndex(index as u16)),
-            &host,
-        );
-    }
+    first.host = environment::producer(world, &fields, &first);
     let named = |name: &String| ProducerConfig {
         name: name.clone(),
         ..first.clone()

@@ -4,7 +4,7 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::shape::written;
 use crate::scenario::tree::Node;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::BrokerIndex;
 
 use super::World;
 
@@ -13,12 +13,9 @@ pub(super) fn assign(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     replicas: &mut [Vec<BrokerIndex>],
-) {
-    if let Err(problem) =
-        place(world, fields, replicas).and_then(|()| elect(world, fields, replicas))
-    {
-        world.problem(problem);
-    }
+) -> Option<Vec<BrokerIndex>> {
+    let leaders = place(world, fields, replicas).and_then(|()| elect(world, fields, replicas));
+    leaders.map_err(|problem| world.problem(problem)).ok()?
 }
 
 fn per_partition<'a>(
@@ -94,7 +91,7 @@ fn elect(
     world: &mut World<'_>,
     fields: &Fields<'_>,
     replicas: &[Vec<BrokerIndex>],
-) -> Result<(), Problem> {
+) -> Result<Option<Vec<BrokerIndex>>, Problem> {
     let nodes = per_partition(fields, "initial-leaders", replicas.len())?;
     let mut leaders: Vec<_> = replicas.iter().map(|list| list[0]).collect();
     for (partition, node) in nodes.iter().enumerate() {
@@ -106,10 +103,5 @@ fn elect(
             .at(node.span, ""));
         }
     }
-    if !nodes.is_empty() {
-        world
-            .initial_leaders
-            .insert(TopicIndex(world.topics.len() as u16), leaders);
-    }
-    Ok(())
+    Ok((!nodes.is_empty()).then_some(leaders))
 }

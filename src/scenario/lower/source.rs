@@ -5,8 +5,8 @@
 
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
+use crate::sim::config::source::{SourceCommit, SourceConfig};
 use crate::sim::config::{ConsumerConfig, ProducerConfig, TransactionEnd};
-use crate::sim::extension::groups::{SourceCommit, SourceConfig};
 use crate::sim::ids::{ConsumerIndex, ProducerIndex, TopicIndex};
 
 use super::World;
@@ -116,7 +116,7 @@ pub(super) fn connect(
             extend_transactional_id(producer, &suffix);
         }
         consumer.start = producer.start;
-        world.group_setup.sources.push(SourceConfig {
+        world.source_loads.push(SourceConfig {
             producer: ProducerIndex(index as u16),
             consumer: ConsumerIndex((first + member_index) as u16),
             commit,

@@ -107,7 +107,7 @@ fn check_deploys(
         return;
     }
     actions.stable_sort_by_key(|(at, ..)| *at);
-    let mut state = (config.clone(), world.environment.clone());
+    let mut state = config.clone();
     // The settings after a rollback are known only to the run, which checks later deploys.
     let mut released = Vec::new();
     let mut rolled_back = Vec::new();
@@ -126,7 +126,7 @@ fn check_deploys(
                 continue;
             }
             let mut next = state.clone();
-            match deploy.apply(&mut next.0, &mut next.1) {
+            match deploy.apply(&mut next) {
                 Ok(()) => state = next,
                 Err(why) if is_deploy(&action) => world.problem(Problem::new(why).at(span, "")),
                 Err(_) => {}

@@ -79,10 +79,11 @@ fn existing(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> Exis
                 .collect()
         })
         .collect();
-    super::replicas::assign(world, fields, &mut replicas);
+    let initial_leaders = super::replicas::assign(world, fields, &mut replicas);
     let mut given = Settings::default();
     given.put_table(fields);
     ExistingTopic {
+        initial_leaders,
         replicas,
         start_offsets: start_offsets(world, fields, partitions),
         settings: settings(world, fields, &given),

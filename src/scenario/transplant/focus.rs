@@ -28,7 +28,7 @@ pub(super) fn apply(root: &mut Table, host: &Host, victims: &Victims) {
 /// The value of `[scenario] focus`, in an order that reveals nothing; empty for an exact run.
 /// Trials have no bystanders, which come in once [`Victims::counted`] is known.
 fn names(host: &Host, victims: &Victims) -> Vec<String> {
-    let focus = &host.loaded.setup.focus;
+    let focus = &host.loaded.config.focus;
     let (Some(named), Some(victim)) = (&host.focus, focus.service_of(victims.producer)) else {
         return Vec::new();
     };

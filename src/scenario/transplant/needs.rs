@@ -83,7 +83,7 @@ impl Need {
             Self::Sasl => ClientTransport::of(client.component(), &producer.given)
                 .sasl
                 .is_some(),
-            Self::Authorizer => host.loaded.setup.environment.acls.is_some(),
+            Self::Authorizer => host.loaded.config.acls.is_some(),
             Self::Replicated => at.replicas.len() > 1,
             Self::SpareReplica => at.replicas.len() > at.min_isr,
             Self::MinIsr => at.min_isr > 1,

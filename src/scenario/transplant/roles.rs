@@ -69,7 +69,7 @@ impl Roles {
         let needs = texts(&portable, "needs");
         let needs: Vec<_> = needs.iter().filter_map(|it| Need::named(it)).collect();
         let mut roles = Self {
-            config: Arc::clone(&incident.setup.config),
+            config: Arc::clone(&incident.config),
             producer: producer.clone(),
             principal: victims::principal(incident, ProducerIndex(index as u16)),
             topic: config.topics[topic].name.clone(),

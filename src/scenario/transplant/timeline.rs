@@ -58,7 +58,7 @@ impl Incident {
         roles.partition.get_or_insert(0);
         let client = &roles.producer.client;
         let transport = ClientTransport::of(client.component(), &roles.producer.given);
-        let acls = &incident.loaded.setup.environment.acls;
+        let acls = &incident.loaded.config.acls;
         let needs = [
             client.transactional_id().map(|_| Need::Transactional),
             transport.sasl.map(|_| Need::Sasl),

@@ -3,7 +3,7 @@
 
 use crate::scenario::Scenario;
 use crate::scenario::vary::Draws;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex};
 use crate::text::strings::listed;
 
@@ -184,8 +184,7 @@ impl Host {
 
 /// Without `User:`; `None` for an anonymous producer.
 pub(super) fn principal(scenario: &Scenario, producer: ProducerIndex) -> Option<String> {
-    let environment = &scenario.setup.environment;
-    environment.principal(&scenario.config, ClientIndex::Producer(producer))
+    scenario.config.principal(ClientIndex::Producer(producer))
 }
 
 pub(super) fn choose(

@@ -8,7 +8,7 @@ use crate::command::units::{byte_rate, duration, show_duration};
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::diagnosis::why::Mechanism;
 use crate::remedy::Remedy;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{LinkConfig, Peer};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -117,18 +117,18 @@ pub(super) fn faster_disks(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
-    let environment = &draft.run.spec.scenario.setup.environment;
+    let config = &draft.run.spec.scenario.config;
     let key = "host-bandwidth";
     match draft.mechanism.subject() {
         Some(Subject::Broker(_) | Subject::Run) => {
             raise_brokers(draft, key, Unit::BitsPerSecond, &|it| {
-                Some(8 * environment.broker(it).bandwidth?)
+                Some(8 * config.broker_host(it).bandwidth?)
             });
         }
         Some(_) => {
             for service in draft.services.clone() {
-                if let Some(bytes) = environment
-                    .client(ClientIndex::Producer(service.first))
+                if let Some(bytes) = config
+                    .client_host(ClientIndex::Producer(service.first))
                     .bandwidth
                 {
                     let table = format!("producer.{}", service.name);
@@ -215,16 +215,16 @@ fn link_tables<T>(
 }
 
 pub(super) fn larger_disk(draft: &mut Draft<'_>) {
-    let environment = &draft.run.spec.scenario.setup.environment;
+    let config = &draft.run.spec.scenario.config;
     raise_brokers(draft, "disk-size", Unit::DiskBytes, &|it| {
-        environment.broker(it).disk.size
+        config.broker_host(it).disk.size
     });
 }
 
 /// Twice the smallest heap. The least that lasts for one run would say nothing about the next.
 pub(super) fn larger_heap(draft: &mut Draft<'_>) {
-    let environment = &draft.run.spec.scenario.setup.environment;
-    let size_of = |it| environment.broker(it).heap.size;
+    let config = &draft.run.spec.scenario.config;
+    let size_of = |it| config.broker_host(it).heap.size;
     let Some(size) = draft.config.broker_indices().filter_map(size_of).min() else {
         return;
     };

@@ -198,12 +198,12 @@ pub(super) fn static_membership(draft: &mut Draft<'_>) {
         return;
     }
 
-    let ids = &draft.run.spec.scenario.setup.groups.instance_ids;
+    let consumers = &draft.run.simulation.config().consumers;
     let simulation = &draft.run.simulation;
     draft.groups.retain(|&group| {
         simulation
             .members_of(group)
-            .all(|it| !ids.contains_key(&it))
+            .all(|it| consumers[it.index()].instance_id.is_none())
     });
 
     // A scenario adds each member's number to the id, which a real consumer does not.

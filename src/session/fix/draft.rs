@@ -18,7 +18,7 @@ use crate::scenario::document::Document;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::sim::command::Command;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{
     ClientConfig, Config, ConsumerConfig, ExistingTopic, LoadConfig, Peer, ProducerConfig,
 };
@@ -449,23 +449,20 @@ pub(super) fn services_of(
     run: &Session,
     producers: impl Iterator<Item = ProducerIndex>,
 ) -> Vec<Service<'_>> {
-    let setup = &run.spec.scenario.setup;
+    let config = &run.spec.scenario.config;
     // A clone has the settings of its original.
     let original = |producer| {
-        let found = setup
-            .config
-            .commands()
-            .find_map(|(_, command)| match *command {
-                Command::CloneProducer { original, clone } if clone == producer => Some(original),
-                _ => None,
-            });
+        let found = config.commands().find_map(|(_, command)| match *command {
+            Command::CloneProducer { original, clone } if clone == producer => Some(original),
+            _ => None,
+        });
         found.unwrap_or(producer)
     };
     let mut services: Vec<Service<'_>> = Vec::new();
-    for service in producers.filter_map(|it| setup.focus.service_of(original(it))) {
+    for service in producers.filter_map(|it| config.focus.service_of(original(it))) {
         let first = service.first();
         if services.iter().all(|it| it.first != first) {
-            let config = &setup.config.producers[first.index()];
+            let config = &config.producers[first.index()];
             let python = run
                 .spec
                 .scenario

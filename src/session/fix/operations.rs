@@ -16,7 +16,7 @@ use crate::session::Session;
 use crate::session::faults::{Fault, ended_at};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::{BrokerFault, Command, Placement, Reassign};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern::pattern;

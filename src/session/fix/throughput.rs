@@ -12,7 +12,6 @@ use crate::insight::observation::names;
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{quoted, set_value};
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
-use crate::sim::config::environment::ClientIndex;
 use crate::sim::config::{
     AwaitAcks, ClientConfig, LoadConfig, Peer, Polling, Rate, TransactionEnd, ValueConfig,
 };
@@ -70,7 +69,7 @@ pub(super) fn add_quota(draft: &mut Draft<'_>) {
     let limits = config.broker_indices().flat_map(|it| {
         [
             config.brokers[it.index()].append_rate,
-            simulation.environment().broker(it).bandwidth,
+            simulation.config().broker_host(it).bandwidth,
         ]
     });
     let Some(capacity) = limits.flatten().min() else {
@@ -301,13 +300,9 @@ pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn share_producer(draft: &mut Draft<'_>) {
-    let environment = &draft.run.spec.scenario.setup.environment;
-    draft.services.retain(|it| {
-        environment
-            .client(ClientIndex::Producer(it.first))
-            .loads
-            .values()
-            .any(|it| it.records_per_client.is_some())
-    });
+    let producers = &draft.run.spec.scenario.config.producers;
+    draft
+        .services
+        .retain(|it| producers[it.first.index()].churns_clients());
     draft.loads(|_, _| setting(true, "records-per-client", 1_000_000_000));
 }

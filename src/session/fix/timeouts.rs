@@ -219,21 +219,13 @@ pub(super) fn faster_isr_shrink(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn close_idle(draft: &mut Draft<'_>) {
-    let setup = &draft.run.spec.scenario.setup;
-    let steps = setup
-        .config
-        .timeline
-        .iter()
-        .flat_map(|(_, it)| &it.commands);
+    let config = &draft.run.spec.scenario.config;
+    let steps = config.timeline.iter().flat_map(|(_, it)| &it.commands);
     let added = steps.filter_map(|step| match *step {
         Command::IdleTimeout(_, _, timeout) => timeout,
         _ => None,
     });
-    let configured = setup
-        .environment
-        .idle_timeouts
-        .iter()
-        .map(|&(_, _, timeout)| timeout);
+    let configured = config.idle_timeouts.iter().map(|&(_, _, timeout)| timeout);
     if let Some(timeout) = configured.chain(added).min() {
         let key = "connections.max.idle.ms";
         let idle = timeout.as_millis() / 2;

@@ -268,7 +268,6 @@ impl Session {
         Directory {
             names: &self.names,
             config: self.simulation.config(),
-            environment: self.simulation.environment(),
             aliases: &self.spec.scenario.shell.hosts,
         }
     }

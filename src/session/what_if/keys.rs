@@ -60,7 +60,7 @@ impl Session {
 
     /// The form by which an override has replaced a producer's keys.
     fn replaced_form(&self, producer: ProducerIndex) -> Option<&'static str> {
-        let table = &self.spec.scenario.setup.focus.service_of(producer)?.name;
+        let table = &self.spec.scenario.config.focus.service_of(producer)?.name;
         let sets = &self.spec.scenario.origin.overrides.set;
         let is_set = |value| sets.contains(&format!("{}={value}", path(table, 1)));
         REPLACEMENTS

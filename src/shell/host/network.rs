@@ -8,7 +8,7 @@ use crate::shell::options::Options;
 use crate::shell::{clock, expand, filters};
 use crate::sim::command::operation::{Address, AddressFault, Credential, Validity, Verb};
 use crate::sim::config::Peer;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::LinkState;
 use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;

@@ -14,7 +14,7 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use crate::sim::cluster::Cluster;
-use crate::sim::extension::Setup;
+use crate::sim::config::Config;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::Event;
@@ -71,9 +71,8 @@ impl Cadence {
 }
 
 impl Background {
-    pub(super) fn new(setup: &Setup, queue: &mut EventQueue<Event>) -> Self {
-        let config = &*setup.config;
-        let focus = &setup.focus;
+    pub(super) fn new(config: &Config, queue: &mut EventQueue<Event>) -> Self {
+        let focus = &config.focus;
         if !focus.is_partial() {
             return Self::default();
         }

@@ -44,7 +44,7 @@ use crate::sim::cluster::broker::quotas::ShareKey;
 use crate::sim::cluster::broker::sockets::Sockets;
 use crate::sim::cluster::broker::throttle::Throttle;
 use crate::sim::config::BrokerConfig;
-use crate::sim::config::environment::{BrokerHost, Capacity};
+use crate::sim::config::host::Capacity;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{CallId, ConnectionId};
@@ -139,7 +139,7 @@ pub enum Process {
 
 impl Broker {
     /// A broker that runs from the start.
-    pub(crate) fn new(config: &BrokerConfig, host: BrokerHost, image: Arc<Image>) -> Self {
+    pub(crate) fn new(config: &BrokerConfig, image: Arc<Image>) -> Self {
         Self {
             settings: config.settings.clone(),
             process: Process::Up,
@@ -147,7 +147,7 @@ impl Broker {
             producers: Sockets::default(),
             consumers: Sockets::default(),
             handlers: HandlerPool::default(),
-            heap: host.heap,
+            heap: config.host.heap,
             is_halting: false,
             restarts: false,
             stalled: VecDeque::new(),
@@ -157,7 +157,7 @@ impl Broker {
             replica_of: Vec::new(),
             lagging: 0,
             swallow: 0,
-            disk: Disk::new(config, host),
+            disk: Disk::new(config),
             request_time: config.request_time,
             slowed_by: SimSpan::ZERO,
             requests: 0,

@@ -23,7 +23,6 @@ use crate::sim::cluster::partitions::Partitions;
 use crate::sim::cluster::transaction::{Transactions, lay_out_state_log, schedule_scans};
 use crate::sim::cluster::{Cluster, Event};
 use crate::sim::config::{Config, ExistingTopic, HistoryDetail, TopicConfig};
-use crate::sim::extension::Setup;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex, TopicPartition};
 use crate::sim::log::partition::{Partition, Source};
 use crate::sim::protocol::metadata::{Image, PartitionImage, TopicImage};
@@ -32,8 +31,9 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// The partitions of all topics, each topic's metadata, and the partitions that each has or would
 /// get on creation.
-fn lay_out_topics(setup: &Setup) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[PartitionIndex]>>) {
-    let config = &*setup.config;
+fn lay_out_topics(
+    config: &Config,
+) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[PartitionIndex]>>) {
     let mut partitions = Vec::new();
     let mut topics = Vec::new();
     let mut laid_out = Vec::new();
@@ -43,7 +43,7 @@ fn lay_out_topics(setup: &Setup) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[P
         let would_be = auto_created(config, topic).filter(|_| is_used);
         let first = partitions.len() as u32;
         if let Some(layout) = topic.existing.as_ref().or(would_be.as_ref()) {
-            partitions.extend(lay_out(setup, index, layout));
+            partitions.extend(lay_out(config, index, layout));
         }
         let ids = indexes(index, first..partitions.len() as u32);
         topics.push(TopicImage {
@@ -61,9 +61,8 @@ fn lay_out_topics(setup: &Setup) -> (Vec<Partition>, Vec<TopicImage>, Vec<Arc<[P
 
 impl Cluster {
     /// The configured cluster, with its first timers in the queue.
-    pub fn new(setup: &Setup, queue: &mut EventQueue<Event>) -> Self {
-        let config = &*setup.config;
-        let (mut partitions, topics, laid_out) = lay_out_topics(setup);
+    pub fn new(config: &Config, queue: &mut EventQueue<Event>) -> Self {
+        let (mut partitions, topics, laid_out) = lay_out_topics(config);
         let of_topics = partitions.len();
         partitions.extend(lay_out_state_log(config));
         for partition in &mut partitions {
@@ -80,7 +79,7 @@ impl Cluster {
             unfenced: vec![true; config.brokers.len()],
             topics,
         });
-        let mut brokers = new_brokers(setup, &image);
+        let mut brokers = new_brokers(config, &image);
         let all = laid_out.iter().flat_map(|ids| ids.iter());
         for &index in all.chain(transactions.state_log()) {
             for replica in &partitions[index.index()].replicas {
@@ -112,7 +111,7 @@ impl Cluster {
             offsets_topic: OffsetsTopic::new(config),
             dynamic: Dynamic::new(config),
             roll: Roll::default(),
-            background: Background::new(setup, queue),
+            background: Background::new(config, queue),
             has_new_bulks: 0,
         };
         for topic in config.topic_indices() {
@@ -132,9 +131,9 @@ impl Cluster {
     }
 }
 
-fn new_brokers(setup: &Setup, image: &Arc<Image>) -> Vec<Broker> {
-    let brokers = (0..).map(BrokerIndex).zip(&setup.config.brokers);
-    let new = |(index, config)| Broker::new(config, setup.environment.broker(index), image.clone());
+fn new_brokers(config: &Config, image: &Arc<Image>) -> Vec<Broker> {
+    let brokers = (0..).map(BrokerIndex).zip(&config.brokers);
+    let new = |(index, config)| Broker::new(config, image.clone());
     brokers.map(new).collect()
 }
 
@@ -183,17 +182,18 @@ fn auto_created(config: &Config, topic: &TopicConfig) -> Option<ExistingTopic> {
         settings: TopicSettings::clone(&settings.topic_defaults),
         given: Vec::new(),
         history: HistoryDetail::Sums,
+        initial_leaders: None,
     })
 }
 
 fn lay_out(
-    setup: &Setup,
+    config: &Config,
     topic: TopicIndex,
     layout: &ExistingTopic,
 ) -> impl Iterator<Item = Partition> {
-    let leaders = setup.initial_leaders.get(&topic);
+    let leaders = layout.initial_leaders.as_ref();
     // Background topics get bulks, which have no individual records to track.
-    let history = if setup.focus.has_topic(topic) {
+    let history = if config.focus.has_topic(topic) {
         layout.history
     } else {
         HistoryDetail::Sums

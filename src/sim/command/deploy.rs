@@ -3,8 +3,7 @@
 
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigProblem, consumer, java, rdkafka};
-use crate::kafka::transport::{self, ClientTransport};
-use crate::sim::config::environment::{ClientIndex, Environment};
+use crate::kafka::transport::{self};
 use crate::sim::config::{
     ClientConfig, Config, LoadConfig, Peer, ProducerConfig, Rate, RateStep, ValueConfig,
 };
@@ -101,28 +100,17 @@ fn slots(config: &Config, group: GroupIndex) -> Vec<ConsumerIndex> {
         .collect()
 }
 
-/// The members of a group, in order. A reserved slot becomes one when a deploy gives it a host.
-pub(crate) fn members(
-    config: &Config,
-    environment: &Environment,
-    group: GroupIndex,
-) -> Vec<ConsumerIndex> {
-    let first = config.first_consumers().len();
+/// The members of a group, in order.
+pub(crate) fn members(config: &Config, group: GroupIndex) -> Vec<ConsumerIndex> {
     let mut members = slots(config, group);
-    members.retain(|&it| {
-        it.index() < first || environment.clients.contains_key(&ClientIndex::Consumer(it))
-    });
+    members.retain(|it| !config.consumers[it.index()].is_reserved);
     members
 }
 
 /// Adds copies of a group's last member until it has `count`.
-fn add_members(
-    config: &mut Config,
-    environment: &mut Environment,
-    (group, count): (GroupIndex, u16),
-) -> Result<(), String> {
+fn add_members(config: &mut Config, (group, count): (GroupIndex, u16)) -> Result<(), String> {
     config.admit_members((group, count))?;
-    let known = members(config, environment, group).len();
+    let known = members(config, group).len();
     let mut slots = slots(config, group);
     slots.truncate(count.into());
     for pair in slots.windows(2).skip(known.saturating_sub(1)) {
@@ -130,10 +118,9 @@ fn add_members(
         let added = &mut config.consumers[pair[1].index()];
         added.settings = last.settings;
         added.micro_records_per_second = last.micro_records_per_second;
-        let host = environment.client(ClientIndex::Consumer(pair[0]));
-        environment
-            .clients
-            .insert(ClientIndex::Consumer(pair[1]), host);
+        added.given = last.given;
+        added.host = last.host;
+        added.is_reserved = false;
     }
     Ok(())
 }
@@ -161,20 +148,16 @@ impl Deploy {
     }
 
     /// Changes the configuration, which is incomplete after an error.
-    pub(crate) fn apply(
-        &self,
-        config: &mut Config,
-        environment: &mut Environment,
-    ) -> Result<(), String> {
+    pub(crate) fn apply(&self, config: &mut Config) -> Result<(), String> {
         match self.target {
             Target::Producers(ref producers) => {
                 for &producer in producers {
                     self.apply_to_client(config, producer)?;
-                    self.apply_to_loads(config, environment, producer)?;
+                    self.apply_to_loads(config, producer)?;
                 }
                 config.check_buffer_limit([])
             }
-            Target::Group(group) => self.apply_to_group(config, environment, group),
+            Target::Group(group) => self.apply_to_group(config, group),
         }
     }
 
@@ -206,12 +189,7 @@ impl Deploy {
         }
     }
 
-    fn apply_to_loads(
-        &self,
-        config: &mut Config,
-        environment: &mut Environment,
-        index: ProducerIndex,
-    ) -> Result<(), String> {
+    fn apply_to_loads(&self, config: &mut Config, index: ProducerIndex) -> Result<(), String> {
         let producer = &mut config.producers[index.index()];
         let changes = self.application;
         if changes == ApplicationChanges::default() {
@@ -230,14 +208,11 @@ impl Deploy {
             return Err(format!("`records-per-client` needs {needs}"));
         }
         change_values(producer, changes)?;
-        let host = environment.clients.entry(ClientIndex::Producer(index));
-        let works = &mut host.or_default().loads;
         let count = producer.loads.len() as u64;
-        for (number, load) in producer.loads.iter_mut().enumerate() {
-            let work = works.entry(number).or_default();
-            work.callback_time = changes.callback_time.unwrap_or(work.callback_time);
+        for load in &mut producer.loads {
+            load.callback_time = changes.callback_time.unwrap_or(load.callback_time);
             if let Some(records) = changes.records_per_client {
-                work.records_per_client = (records > 0).then_some(records);
+                load.records_per_client = (records > 0).then_some(records);
             }
             if let Some(rate) = changes.rate {
                 load.rate = Rate::Steps(vec![RateStep {
@@ -250,31 +225,23 @@ impl Deploy {
         Ok(())
     }
 
-    fn apply_to_group(
-        &self,
-        config: &mut Config,
-        environment: &mut Environment,
-        group: GroupIndex,
-    ) -> Result<(), String> {
+    fn apply_to_group(&self, config: &mut Config, group: GroupIndex) -> Result<(), String> {
         if let Some(count) = self.application.members {
-            add_members(config, environment, (group, count))?;
+            add_members(config, (group, count))?;
         }
         if self.only_scales() {
             return Ok(());
         }
-        let members = members(config, environment, group);
+        let members = members(config, group);
         for (number, &index) in (1..).zip(&members) {
             let member = &mut config.consumers[index.index()];
-            let host = environment.clients.entry(ClientIndex::Consumer(index));
-            let host = host.or_default();
-            self.change(Component::Consumer, &mut host.given);
-            (member.settings, _) = consumer::validate(member.settings.version, &host.given)
+            self.change(Component::Consumer, &mut member.given);
+            (member.settings, _) = consumer::validate(member.settings.version, &member.given)
                 .map_err(|problems| refusal(&problems))?;
-            host.transport = Some(ClientTransport::of(Component::Consumer, &host.given));
             member.micro_records_per_second =
                 self.application.rate.or(member.micro_records_per_second);
             if self.changes(INSTANCE_ID) {
-                name_instance(&mut host.given, (members.len() > 1).then_some(number))?;
+                name_instance(&mut member.given, (members.len() > 1).then_some(number))?;
             }
         }
         Ok(())

@@ -8,6 +8,7 @@ use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, TopicConfig};
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::tool::ToolProducer;
+use crate::sim::config::host::ClientHost;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 
@@ -128,6 +129,8 @@ impl Config {
                 number,
                 name: format!("{name}-{number}"),
                 start: SimTime::NEVER,
+                instance_id: None,
+                is_reserved: true,
                 ..last.clone()
             }));
         }
@@ -149,6 +152,7 @@ impl Config {
             name: self.unused_name(tool.name),
             client: tool.client.clone(),
             rack: None,
+            host: ClientHost::default(),
             given: tool.given.clone(),
             start: SimTime::NEVER,
             monitor: None,

@@ -2,6 +2,7 @@
 
 use crate::kafka::settings::BrokerSettings;
 use crate::kafka::transaction::TransactionVersion;
+use crate::sim::config::host::BrokerHost;
 use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
 
@@ -17,6 +18,7 @@ pub struct BrokerConfig {
     pub append_rate: Option<u64>,
     /// The handler time per Produce request, excluding the disk write.
     pub request_time: SimSpan,
+    pub(crate) host: BrokerHost,
     /// The effective broker configuration.
     pub settings: BrokerSettings,
     /// The properties as written: its `server.properties`.

@@ -10,9 +10,8 @@ use std::sync::Arc;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::{Meaning, Subject, Target};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, HistoryDetail, Peer, ProducerConfig, Rate};
-use crate::sim::extension::Setup;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex, TopicIndex};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -172,24 +171,23 @@ impl Focus {
     }
 }
 
-impl Setup {
+impl Config {
     /// Keeps exact the `named` services and groups, those of `hosts` and of the timeline, the
     /// clients that no flow can represent, and all that the exact ones depend on.
     pub(crate) fn set_focus(&mut self, named: Vec<String>, hosts: &[Peer]) {
-        let config = &*self.config;
         let focus = &self.focus;
         let is_named = |name: &String| named.contains(name);
         let mut services: Vec<_> = focus
             .services
             .iter()
-            .map(|it| is_named(&it.name) || needs_client(&config.producers[it.first().index()]))
+            .map(|it| is_named(&it.name) || needs_client(&self.producers[it.first().index()]))
             .collect();
-        let mut groups: Vec<_> = config.groups.iter().map(|it| is_named(&it.name)).collect();
-        let sources = self.groups.sources.iter().flat_map(|it| {
-            let member = ClientIndex::Consumer(it.consumer).peer(config);
+        let mut groups: Vec<_> = self.groups.iter().map(|it| is_named(&it.name)).collect();
+        let sources = self.sources.iter().flat_map(|it| {
+            let member = ClientIndex::Consumer(it.consumer).peer(self);
             [Peer::Producer(it.producer), member]
         });
-        let timeline = self.clients_named(config, config.timeline.iter().map(|it| &it.1));
+        let timeline = self.clients_named(self.timeline.iter().map(|it| &it.1));
         for host in hosts.iter().copied().chain(sources).chain(timeline) {
             match host {
                 Peer::Producer(it) => {
@@ -201,13 +199,13 @@ impl Setup {
                 Peer::Broker(_) | Peer::Controller | Peer::Any => {}
             }
         }
-        while add_dependencies(config, &focus.services, &mut services, &mut groups) {}
+        while add_dependencies(self, &focus.services, &mut services, &mut groups) {}
 
         let mut producers = Vec::new();
-        let mut topics = vec![false; config.first_topics().len()];
+        let mut topics = vec![false; self.first_topics().len()];
         for (service, is_exact) in focus.services.iter().zip(services) {
             producers.resize(service.producers.end.into(), !is_exact);
-            for topic in service.topics(config) {
+            for topic in service.topics(self) {
                 topics[topic.index()] |= !is_exact;
             }
         }
@@ -225,7 +223,6 @@ impl Setup {
     /// one service has.
     pub(crate) fn clients_named<'a>(
         &self,
-        config: &Config,
         operations: impl Iterator<Item = &'a Operation>,
     ) -> Vec<Peer> {
         let only = |has: &dyn Fn(ProducerIndex) -> bool| {
@@ -240,21 +237,18 @@ impl Setup {
         let mut hosts = Vec::new();
         for step in operations.flat_map(|it| &it.commands) {
             hosts.extend(step.endpoints());
-            for subject in step.meanings(config).iter().flat_map(Meaning::subjects) {
+            for subject in step.meanings(self).iter().flat_map(Meaning::subjects) {
                 hosts.extend(match subject {
                     Subject::Target(Target::Host(host)) => Some(*host),
                     Subject::Target(Target::Name(name))
                     | Subject::Grantee(name, _)
                     | Subject::User(name) => {
                         let user = name.strip_prefix("User:").unwrap_or(name);
-                        let principal = |it| {
-                            self.environment
-                                .principal(config, ClientIndex::Producer(it))
-                        };
+                        let principal = |it| self.principal(ClientIndex::Producer(it));
                         only(&|it| principal(it).is_some_and(|own| own == user)).map(Peer::Producer)
                     }
                     Subject::ClientId(id) => {
-                        only(&|it| config.producers[it.index()].client.client_id() == id)
+                        only(&|it| self.producers[it.index()].client.client_id() == id)
                             .map(Peer::Producer)
                     }
                     _ => None,

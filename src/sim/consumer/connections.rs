@@ -10,7 +10,7 @@
 use crate::compact::Sort;
 use crate::kafka::listeners::Disagreement;
 use crate::sim::command::operation::{Address, AddressFault};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::{InFlight, RequestKind, Sent};
 use crate::sim::fact::Disconnect;

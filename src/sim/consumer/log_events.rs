@@ -1,7 +1,7 @@
 //! The events that a simulated Java consumer writes to its client log, such as disconnects.
 
 use crate::sim::command::operation::{Address, AddressFault};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::in_flight::Sent;
 use crate::sim::fact::log_event::{

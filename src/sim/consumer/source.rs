@@ -6,9 +6,9 @@
 
 use crate::compact::SortedMap;
 use crate::sim::command::ConsumerFault;
+use crate::sim::config::source::{SourceCommit, SourceConfig};
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage;
-use crate::sim::extension::groups::{SourceCommit, SourceConfig};
 use crate::sim::ids::{PartitionIndex, TopicPartition};
 use crate::sim::protocol::consumer::Identity;
 use crate::sim::protocol::source::{Completion, HANDOVER, Polled, Signal, Work};

@@ -14,7 +14,7 @@ use crate::kafka::transaction_message::AwaitedOperation;
 use crate::kafka::transport::ClientTransport;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::Simulation;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::{Disconnect, Exception, MemberLoss, Node};
 use crate::sim::ids::{
     BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex,

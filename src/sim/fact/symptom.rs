@@ -7,7 +7,7 @@ use crate::compact::SortedMap;
 use crate::kafka::api::Api;
 use crate::kafka::listeners::Mismatch;
 use crate::sim::command::operation::{Address, AddressFault, Credential, RequestDelay};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::fact::log_event::Denial;
 use crate::sim::ids::BrokerIndex;

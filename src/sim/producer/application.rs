@@ -25,7 +25,6 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
-use crate::sim::config::environment::FailedSend;
 use crate::sim::config::{
     Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig, Rate, RateStep,
 };
@@ -150,7 +149,6 @@ pub struct Load {
     demand: demand::Demand,
     long_waits: long_waits::LongWaits,
     churn: Option<work::Churn>,
-    on_failed: Option<FailedSend>,
     /// The cached interval between records.
     step: Option<Step>,
     /// Records fetched from the replayed topic and not yet sent; `replayed` is the one being sent.
@@ -409,8 +407,7 @@ impl Load {
             record_bytes: None,
             demand: demand::Demand::since(start),
             long_waits: long_waits::LongWaits::default(),
-            churn: None,
-            on_failed: None,
+            churn: config.records_per_client.map(work::Churn::new),
             config: config.clone(),
         }
     }

@@ -9,10 +9,9 @@ use super::java::sleep::Sleep;
 use super::rdkafka::Rdkafka;
 use super::thread_time::ThreadTime;
 use super::{NextClient, Producer};
-use crate::compact::SortedMap;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::config::ClientConfig;
-use crate::sim::config::environment::{ClientIndex, LoadWork};
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Fact;
 use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::fact::log_event::{Failure, LogEvent, Process};
@@ -23,11 +22,6 @@ use crate::sim::view::ProcessState;
 use crate::sim::workload::KeyHash;
 
 impl Producer {
-    /// Sets what its loads do around `send()`.
-    pub(crate) fn with_work(self, work: SortedMap<usize, LoadWork>) -> Self {
-        Self { work, ..self }
-    }
-
     pub(crate) fn clients_created(&self) -> u64 {
         self.clients_created
     }
@@ -82,10 +76,7 @@ impl Producer {
     fn thread_time(&self, ctx: &Context<'_>) -> ThreadTime {
         let round_trip = ctx.network.round_trip(self.me);
         let loads = &ctx.config.producers[self.me.index()].loads;
-        let times = self
-            .work
-            .iter()
-            .map(|(&load, work)| (loads[load].topic, work.callback_time));
+        let times = loads.iter().map(|it| (it.topic, it.callback_time));
         ThreadTime {
             callback_times: times.filter(|(_, time)| *time > SimSpan::ZERO).collect(),
             created: ctx.now,

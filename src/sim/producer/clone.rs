@@ -15,7 +15,6 @@ impl Producer {
         Self {
             settings: self.settings.clone(),
             given: self.given.clone(),
-            work: self.work.clone(),
             ..Self::new(config, network, me, self.keys.clone())
         }
     }

@@ -2,10 +2,8 @@
 
 use super::dialect::{Dialect, with_client};
 use super::{NextClient, Producer};
-use crate::compact::SortedMap;
 use crate::sim::command::deploy::ApplicationChanges;
 use crate::sim::config::ClientConfig;
-use crate::sim::config::environment::LoadWork;
 use crate::sim::protocol::source::Signal;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
@@ -32,10 +30,6 @@ impl Producer {
         })
     }
 
-    pub(crate) fn work(&self) -> &SortedMap<usize, LoadWork> {
-        &self.work
-    }
-
     /// The rate that a `rate` command gave its process, in millionths of records per second.
     pub(crate) const fn traffic(&self) -> Option<u64> {
         self.rate_set
@@ -47,16 +41,10 @@ impl Producer {
     }
 
     /// Closes the consumer of a `source` and the client, if they run, and starts another process.
-    pub(crate) fn deploy(
-        &mut self,
-        ctx: &mut Context<'_>,
-        work: SortedMap<usize, LoadWork>,
-        changes: ApplicationChanges,
-    ) {
+    pub(crate) fn deploy(&mut self, ctx: &mut Context<'_>, changes: ApplicationChanges) {
         let config = &ctx.config.producers[self.me.index()];
         self.settings = config.client.clone();
         self.given = config.given.clone();
-        self.work = work;
         if changes.record_size.is_some() {
             for (keys, load) in self.keys.iter_mut().zip(&config.loads) {
                 keys.table = ctx

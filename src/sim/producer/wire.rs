@@ -3,7 +3,7 @@
 
 use crate::compact::Sort;
 use crate::sim::command::operation::{Address, AddressFault};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::producer::connections::{Connections, InFlight, Slot};
 use crate::sim::protocol::SEGMENT_BYTES;
 use crate::sim::protocol::request::{ApiKey, Part, RequestId};

@@ -18,7 +18,7 @@ use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::quota::ANONYMOUS;
 use crate::kafka::transport::{ClientTransport, Mechanism};
 use crate::sim::command::operation::{Address, AddressFault, Credential, Validity};
-use crate::sim::config::environment::{ClientIndex, Environment};
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex};
 use crate::sim::time::SimTime;
@@ -50,12 +50,12 @@ struct Identity {
 }
 
 impl Access {
-    pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         let identity = |client| {
-            let name = environment.principal(config, client);
+            let name = config.principal(client);
             let identity = Identity {
                 principal: acl::principal(name.as_deref().unwrap_or(ANONYMOUS)).into(),
-                transport: environment.transport(config, client),
+                transport: config.transport(client),
                 credentials: Validity::Valid,
                 certificate: Validity::Valid,
                 is_tool: false,
@@ -77,7 +77,7 @@ impl Access {
                 .collect(),
             addresses: Vec::new(),
             changes: Vec::new(),
-            authorizer: environment
+            authorizer: config
                 .acls
                 .as_ref()
                 .map(|acls| Authorizer::new(acls, broker)),

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::log_event::{BrokerEvent, LogEntry, LogEvent, Process};
 use crate::sim::fact::symptom::{Detail, Symptom};
 use crate::sim::fact::{Fact, Flow};

@@ -21,7 +21,7 @@ use crate::kafka::transport::BrokerTransport;
 use crate::sim::cache::prefetch_at;
 use crate::sim::command::LinkFault;
 use crate::sim::command::property::joins;
-use crate::sim::config::environment::{ClientIndex, Environment};
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, LATENCY_MIN, Peer};
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
@@ -121,7 +121,7 @@ pub struct Socket {
 
 impl Network {
     /// The hosts and links of a configuration.
-    pub(crate) fn new(config: &Config, environment: &Environment) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         let brokers = config.brokers.len();
         let producers = config.first_producers().len();
         let all_brokers = || (0..brokers as u16).map(BrokerIndex);
@@ -131,8 +131,8 @@ impl Network {
             ClientIndex::Producer(it) => it.index() < producers,
         });
         let bandwidths = std::iter::once(None)
-            .chain(all_brokers().map(|it| environment.broker(it).bandwidth))
-            .chain(first.into_iter().map(|it| environment.client(it).bandwidth));
+            .chain(all_brokers().map(|it| config.broker_host(it).bandwidth))
+            .chain(first.into_iter().map(|it| config.client_host(it).bandwidth));
         let transports = config
             .brokers
             .iter()
@@ -180,7 +180,7 @@ impl Network {
         }
         network.first_clone = network.links.len();
         for link in network.links.iter_mut().filter(|link| link.has_client()) {
-            let mut rules = environment.idle_timeouts.iter().rev();
+            let mut rules = config.idle_timeouts.iter().rev();
             let rule = rules.find(|(a, b, _)| joins((*a, *b), link.ends));
             link.set_idle_timeout(rule.map(|rule| rule.2).filter(|&it| it > SimSpan::ZERO));
             link.configured_idle_timeout = link.idle_timeout();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::consumer::Consumer;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
@@ -93,11 +93,22 @@ impl Simulation {
         let [from, to] = [original, clone].map(ClientIndex::Producer);
         self.network.copy_links(from, to);
         self.access.copy_identity(from, to);
+        self.copy_application(original, clone);
         self.begin_replays(at, clone);
         let (mut ctx, cluster, producers) = self.split(at);
         let mut twin = producers[original.index()].twin(ctx.config, ctx.network, clone);
         cluster.name_client(clone, twin.client_id());
         twin.start_beside(&mut ctx, &producers[original.index()]);
         producers[clone.index()] = twin;
+    }
+
+    /// A clone runs the code that deploys have given its original.
+    fn copy_application(&mut self, original: ProducerIndex, clone: ProducerIndex) {
+        let loads = self.config.producers[original.index()].loads.clone();
+        let own = &mut Arc::make_mut(&mut self.config).producers[clone.index()].loads;
+        for (own, original) in own.iter_mut().zip(loads) {
+            own.callback_time = original.callback_time;
+            own.records_per_client = original.records_per_client;
+        }
     }
 }

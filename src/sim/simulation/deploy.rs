@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport;
 use crate::sim::command::deploy::{self, Deploy, INSTANCE_ID, Target};
-use crate::sim::config::environment::{ClientIndex, Environment};
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
@@ -37,9 +37,8 @@ impl Simulation {
     }
 
     /// The configuration after a deploy, or why the deploy fails.
-    pub(crate) fn deployed(&self, deploy: &Deploy) -> Result<(Config, Environment), String> {
+    pub(crate) fn deployed(&self, deploy: &Deploy) -> Result<Config, String> {
         let mut config = Config::clone(&self.config);
-        let mut environment = Environment::clone(&self.environment);
         match deploy.target {
             // `set producer` and `producer clone` change only the producer itself.
             Target::Producers(ref producers) => {
@@ -47,8 +46,6 @@ impl Simulation {
                     self.check_simulated(index)?;
                     let producer = &self.producers[index.index()];
                     config.producers[index.index()].given = producer.properties().to_vec();
-                    let host = environment.clients.entry(ClientIndex::Producer(index));
-                    host.or_default().loads.clone_from(producer.work());
                 }
             }
             Target::Group(group) => {
@@ -60,17 +57,17 @@ impl Simulation {
         if let Some(undo) = self.undo(deploy)? {
             for client in self.clients_of(&undo.deploy.target) {
                 let template = self.template(client, undo.from);
-                template.restore(client, &mut config, &mut environment);
+                template.restore(client, &mut config);
             }
             config.check_buffer_limit([])?;
         } else {
-            deploy.apply(&mut config, &mut environment)?;
+            deploy.apply(&mut config)?;
         }
-        Ok((config, environment))
+        Ok(config)
     }
 
     pub(super) fn deploy(&mut self, at: SimTime, deploy: &Deploy) -> Result<(), String> {
-        let (config, environment) = self.deployed(deploy)?;
+        let config = self.deployed(deploy)?;
         let undo = self.undo(deploy)?;
         let (deploy, undid) = undo
             .as_ref()
@@ -81,9 +78,7 @@ impl Simulation {
             .filter_map(|it| Some(self.template(it, undid?)))
             .collect();
         self.releases.extend(release.map(Arc::new));
-        let environment = Arc::new(environment);
         self.config = Arc::new(config);
-        self.environment = Arc::clone(&environment);
         self.reconfigurations += 1;
         let mut component = Component::Consumer;
         match deploy.target {
@@ -91,15 +86,14 @@ impl Simulation {
                 let (mut ctx, cluster, producers) = self.split(at);
                 for (position, &index) in indexes.iter().enumerate() {
                     let client = ClientIndex::Producer(index);
-                    let transport = environment.transport(ctx.config, client);
+                    let transport = ctx.config.transport(client);
                     ctx.access.set_transport(client, transport);
                     let producer = &mut producers[index.index()];
-                    let work = environment.client(client).loads;
                     if deploy.application.rate.is_some() {
                         // A deploy's rate is in the new configuration.
                         producer.set_traffic(restored.get(position).and_then(|it| it.rate));
                     }
-                    producer.deploy(&mut ctx, work, deploy.application);
+                    producer.deploy(&mut ctx, deploy.application);
                     cluster.name_client(index, producer.client_id());
                     component = ctx.config.producers[index.index()].client.component();
                 }
@@ -123,8 +117,7 @@ impl Simulation {
         deploy: &Deploy,
         restored: &[Template],
     ) {
-        let environment = Arc::clone(&self.environment);
-        let members = deploy::members(&self.config, &environment, group);
+        let members = deploy::members(&self.config, group);
         self.add_members(group, &members);
         let (mut ctx, consumers) = self.split_consumers(at);
         for (number, index) in (1..).zip(members) {
@@ -145,12 +138,13 @@ impl Simulation {
             let instance = if let Some(template) = restored {
                 template.instance.clone()
             } else if deploy.changes(INSTANCE_ID) {
-                transport::text(&environment.client(client).given, INSTANCE_ID).map(Arc::from)
+                transport::text(&ctx.config.consumers[index.index()].given, INSTANCE_ID)
+                    .map(Arc::from)
             } else {
                 consumer.instance_id().map(Arc::from)
             };
             consumer.stop_for_deploy(&mut ctx);
-            let transport = environment.transport(ctx.config, client);
+            let transport = ctx.config.transport(client);
             ctx.access.set_transport(client, transport);
             consumer.reconfigure(ctx.config, instance, rate);
             consumer.start_after_deploy(&mut ctx, is_wanted);

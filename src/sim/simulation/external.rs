@@ -14,7 +14,7 @@ use crate::kafka::settings::{Acks, JavaProducerSettings};
 use crate::sim::command::deploy::{Deploy, Target};
 use crate::sim::command::operation::{Address, Operation};
 use crate::sim::command::{Command, ProducerFault};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, TOPICS_MAX, TopicConfig};
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::{Acknowledged, BrokerState, Flow};

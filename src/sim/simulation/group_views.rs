@@ -90,7 +90,7 @@ impl Simulation {
         if views.len() > subscribed {
             views.stable_sort_by_key(|it| it.partition.name());
         }
-        if !self.focus.has_group(group) || self.has_real_members(group) {
+        if !self.config.focus.has_group(group) || self.has_real_members(group) {
             for (member, partition) in self.cluster.assignments(group) {
                 if let Some(index) = find(views, partition, &mut hint) {
                     views[index].owner = Some(member);

@@ -6,7 +6,7 @@ use crate::kafka::acl::Authorizer;
 use crate::kafka::quota::QuotaSensor;
 use crate::kafka::transport::Mechanism;
 use crate::sim::command::operation::{Address, AddressFault, Credential, Validity};
-use crate::sim::config::environment::{ClientIndex, Environment};
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::symptom::{Logins, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
@@ -50,12 +50,8 @@ pub(crate) struct Handlers {
 }
 
 /// [`Simulation::check_credential`] before there is a simulation.
-pub(crate) fn check_credential(
-    config: &Config,
-    environment: &Environment,
-    credential: &Credential,
-) -> Result<(), String> {
-    Access::new(config, environment).check(credential)
+pub(crate) fn check_credential(config: &Config, credential: &Credential) -> Result<(), String> {
+    Access::new(config).check(credential)
 }
 
 impl Simulation {
@@ -110,11 +106,6 @@ impl Simulation {
     /// The partition of `__transaction_state` that holds a known id.
     pub(crate) fn state_partition(&self, transactional_id: &str) -> Option<PartitionIndex> {
         self.cluster.state_partition(transactional_id)
-    }
-
-    /// Hosts and ACLs as configured; faults do not change them.
-    pub(crate) fn environment(&self) -> &Environment {
-        &self.environment
     }
 
     pub(crate) fn authorizer(&self) -> Option<&Authorizer> {

@@ -159,7 +159,7 @@ impl Simulation {
 
     /// Whether a key of the topic can be in two partitions without the run having seen it.
     pub(crate) fn has_untracked_keys(&self, topic: TopicIndex) -> bool {
-        let is_tracked = self.records.notes(topic) && self.focus.has_topic(topic);
+        let is_tracked = self.records.notes(topic) && self.config.focus.has_topic(topic);
         let mut producers = self.config.producers.iter();
         self.partitions_of(topic) > 1
             && (self.has_real_records(topic)

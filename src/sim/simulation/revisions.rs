@@ -8,10 +8,10 @@ use crate::kafka::config::shown;
 use crate::sim::command::Command;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy, INSTANCE_ID, Rollback, Target};
 use crate::sim::command::operation::Operation;
-use crate::sim::config::environment::{ClientHost, ClientIndex, Environment, LoadWork};
-use crate::sim::config::{ClientConfig, Config, ConsumerConfig, ProducerConfig, Rate};
+use crate::sim::config::host::ClientIndex;
+use crate::sim::config::{ClientConfig, Config, ConsumerConfig, LoadConfig, ProducerConfig, Rate};
 use crate::sim::simulation::Simulation;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// A `set producer`, a rollback, or a deploy that does more than scale.
 #[derive(Debug)]
@@ -30,7 +30,6 @@ pub(super) struct Release {
 #[derive(Clone, Debug)]
 pub(crate) struct Template {
     pub(crate) client: Client,
-    host: ClientHost,
     /// The rate that its process had, in millionths of records per second.
     pub(super) rate: Option<u64>,
     pub(super) instance: Option<Arc<str>>,
@@ -71,7 +70,7 @@ impl Template {
     pub(crate) fn properties(&self) -> Vec<(String, String)> {
         let given = match &self.client {
             Client::Producer(producer) => &producer.given,
-            Client::Consumer(_) => &self.host.given,
+            Client::Consumer(consumer) => &consumer.given,
         };
         let given = given.iter().filter(|it| it.0 != INSTANCE_ID);
         let instance = self
@@ -99,9 +98,15 @@ impl Template {
         rates.sum()
     }
 
-    /// What the application does for its first load.
-    pub(crate) fn work(&self) -> Option<&LoadWork> {
-        self.host.loads.values().next()
+    /// The first load whose application has a slow callback or replaces its client.
+    pub(crate) fn work(&self) -> Option<&LoadConfig> {
+        let Client::Producer(producer) = &self.client else {
+            return None;
+        };
+        producer
+            .loads
+            .iter()
+            .find(|it| it.callback_time > SimSpan::ZERO || it.records_per_client.is_some())
     }
 
     /// The client library and its version.
@@ -116,12 +121,7 @@ impl Template {
     }
 
     /// Writes these client settings back into a configuration.
-    pub(super) fn restore(
-        self,
-        index: ClientIndex,
-        config: &mut Config,
-        environment: &mut Environment,
-    ) {
+    pub(super) fn restore(self, index: ClientIndex, config: &mut Config) {
         match (self.client, index) {
             (Client::Producer(old), ClientIndex::Producer(it)) => {
                 config.producers[it.index()] = old;
@@ -129,11 +129,11 @@ impl Template {
             (Client::Consumer(old), ClientIndex::Consumer(it)) => {
                 let member = &mut config.consumers[it.index()];
                 member.settings = old.settings;
+                member.given = old.given;
                 member.micro_records_per_second = old.micro_records_per_second;
             }
             _ => {}
         }
-        environment.clients.insert(index, self.host);
     }
 }
 
@@ -177,12 +177,10 @@ impl Simulation {
         if let Some(saved) = later.find_map(|it| it.template(index, &self.config)) {
             return saved;
         }
-        let mut host = self.environment.client(index);
         let (client, rate, instance, is_deployed) = match index {
             // `set producer` and `producer clone` change only the producer itself.
             ClientIndex::Producer(it) => {
                 let producer = &self.producers[it.index()];
-                host.loads.clone_from(producer.work());
                 let config = ProducerConfig {
                     client: producer.settings().clone(),
                     given: producer.properties().to_vec(),
@@ -202,7 +200,6 @@ impl Simulation {
         };
         Template {
             client,
-            host,
             rate,
             instance,
             is_deployed,

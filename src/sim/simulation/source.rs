@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use crate::compact::SortedMap;
 use crate::sim::cluster::Cluster;
-use crate::sim::extension::groups::{GroupSetup, SourceConfig};
+use crate::sim::config::Config;
+use crate::sim::config::source::SourceConfig;
 use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::protocol::source::{Completion, Polled, Signal};
 use crate::sim::simulation::Simulation;
@@ -63,12 +64,14 @@ pub(crate) enum InterruptionKind {
 }
 
 impl Simulation {
-    /// Configures static members and source loads, which `Config` cannot describe.
-    pub(super) fn apply_group_setup(&mut self, setup: &GroupSetup) {
-        for (consumer, id) in &setup.instance_ids {
-            self.consumers[consumer.index()].make_static(&self.config, Arc::clone(id));
+    /// Makes members static, and connects each source to its producer.
+    pub(super) fn connect_consumers(&mut self, run: &Config) {
+        for (consumer, own) in self.consumers.iter_mut().zip(&run.consumers) {
+            if let Some(id) = &own.instance_id {
+                consumer.make_static(run, Arc::clone(id));
+            }
         }
-        for &config in &setup.sources {
+        for &config in &run.sources {
             self.producers[config.producer.index()].attach_source();
             self.consumers[config.consumer.index()].attach_source(config);
             let group = self.config.consumers[config.consumer.index()].group;

@@ -9,7 +9,7 @@ use crate::sim::command::operation::Address;
 use crate::sim::command::tool::{GroupReset, ResetTarget, StoredQuotas, ToolProducer};
 use crate::sim::command::{GroupScope, ResetOffsets, ResetTo};
 use crate::sim::config::Peer;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex};
 use crate::sim::producer::Producer;

@@ -9,6 +9,8 @@ use crate::kafka::settings::{BrokerSettings, RdkafkaProducerSettings, TopicSetti
 use crate::kafka::transaction::TransactionVersion;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::command::{BrokerFault, Command};
+use crate::sim::config::focus::Focus;
+use crate::sim::config::host::{BrokerHost, ClientHost};
 use crate::sim::config::{
     Added, Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig,
     ExistingTopic, GroupConfig, HistoryDetail, KeyChoice, KeyConfig, LinkConfig, LoadConfig,
@@ -39,6 +41,7 @@ pub fn world() -> Config {
         append_rate: None,
         request_time: SimSpan::ZERO,
         settings: BrokerSettings::defaults(version),
+        host: BrokerHost::default(),
     };
     Config {
         seed: 7,
@@ -67,6 +70,11 @@ pub fn world() -> Config {
         controllers: Vec::new(),
         moved_leader: MovedLeader::Named,
         added: Added::default(),
+        idle_timeouts: Vec::new(),
+        acls: None,
+        sources: Vec::new(),
+        focus: Focus::default(),
+        external: None,
     }
 }
 
@@ -85,6 +93,7 @@ pub fn topic(name: &str, partitions: u16, factor: u16) -> TopicConfig {
             start_offsets: vec![0; partitions as usize],
             settings: TopicSettings::defaults(),
             history: HistoryDetail::Sums,
+            initial_leaders: None,
         }),
     }
 }
@@ -109,6 +118,7 @@ pub fn producer_of(version: KafkaVersion, name: &str, given: &[(&str, &str)]) ->
         rack: None,
         trace: Vec::new(),
         curves: Arc::new([]),
+        host: ClientHost::default(),
     }
 }
 
@@ -134,6 +144,10 @@ pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> C
             topics: vec![TopicIndex(0)],
             micro_records_per_second: None,
             start: SimTime::ZERO,
+            given: Vec::new(),
+            instance_id: None,
+            host: ClientHost::default(),
+            is_reserved: false,
         });
     }
     config
@@ -193,6 +207,8 @@ pub fn load(records_per_second: u64) -> LoadConfig {
         records_max: None,
         at_end: AtEnd::Idle,
         transaction: None,
+        callback_time: SimSpan::ZERO,
+        records_per_client: None,
     }
 }
 

@@ -49,7 +49,7 @@ fn regression_scenarios_satisfy_the_invariants() {
     assert!(names.len() >= 5);
     for path in names {
         let text = fs::read_to_string(&path).unwrap();
-        let (verdict, _) = swarm::judge_run(&written(&text).setup, swarm::Ending::Open);
+        let (verdict, _) = swarm::judge_run(&written(&text).config, swarm::Ending::Open);
         assert_eq!(verdict.broken, [], "{}", path.display());
     }
 }

@@ -76,7 +76,7 @@ fn teaching_scenarios_suggest_valid_commands() {
                 let load = |overrides| {
                     scenario::open(Source::Embedded(name.clone()), overrides).expect(code)
                 };
-                let has_effect = load(&overrides).setup != load(&Overrides::default()).setup;
+                let has_effect = load(&overrides).config != load(&Overrides::default()).config;
                 assert!(has_effect, "{name}: {code} changes nothing");
             } else if let Some(arguments) = code.strip_prefix("kdrill ") {
                 for other in arguments.trim_start_matches("diff ").split(' ') {

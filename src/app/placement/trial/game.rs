@@ -79,7 +79,7 @@ impl Trial<'_> {
         }
         let scenario = self.load(&game.trial_source(page))?;
 
-        victims.counted = counted(&scenario.setup.focus, &scenario.config);
+        victims.counted = counted(&scenario.config.focus, &scenario.config);
         let opening = (self.setting.player == Some(Mode::Operator)).then(|| {
             game.rebase(&incident.on(&self.host, &victims));
             Opening::start(game.source(Some(page)), &self.setting)

@@ -10,7 +10,7 @@ use crate::kafka::transport::Mechanism;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::command::operation::{Credential, Operation, Validity};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::text::strings::escaped;
 
 fn mechanism(key: &str) -> Option<Mechanism> {

@@ -140,7 +140,7 @@ impl<'a> Context<'a> {
 
     /// The command that filled or shrank a broker's disk, or else the topic that did.
     pub(super) fn filled_disk(self, broker: BrokerIndex) -> Cause {
-        let configured = self.simulation.environment().broker(broker).disk.size;
+        let configured = self.simulation.config().broker_host(broker).disk.size;
         let resize = self.last_resize(&Property::DiskSize(broker), configured);
         // A resize also ends `disk full`, but `disk heal` does not restore the size.
         let fill = self.last_change(|it| match it.step {
@@ -179,7 +179,7 @@ impl<'a> Context<'a> {
     }
 
     pub(super) fn shrunk_heap(self, broker: BrokerIndex) -> Cause {
-        let configured = self.simulation.environment().broker(broker).heap.size;
+        let configured = self.simulation.config().broker_host(broker).heap.size;
         attribute_to(self.last_resize(&Property::Heap(broker), configured))
     }
 

@@ -160,7 +160,7 @@ impl<'a> Context<'a> {
 
     fn crowded_heap(self, broker: BrokerIndex) -> Cause {
         const CROWDED: f64 = 0.85;
-        let heap = self.simulation.environment().broker(broker).heap;
+        let heap = self.simulation.config().broker_host(broker).heap;
         match heap.size {
             Some(size) if CROWDED * size as f64 <= heap.used as f64 => Cause::Root(Link::now(
                 "the broker's heap is nearly full of other data (heap-used)".to_owned(),

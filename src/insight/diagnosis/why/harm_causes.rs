@@ -16,7 +16,7 @@ use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
 use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
 use crate::sim::command::property::{PropertyOwner, RECORD_SIZE};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, Peer};
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::fact::{Disconnect, ErrorClass, Exception, Fact};

@@ -11,7 +11,7 @@ use crate::sim::command::Command;
 use crate::sim::command::operation::{Credential, Validity};
 use crate::sim::command::property::joins;
 use crate::sim::config::Peer;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::log_event::Denial;
 use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -132,7 +132,7 @@ impl<'a> Context<'a> {
             operation => !authorizer.allows(principal, operation, (*kind, name)),
         };
         let mut authorizer = self.simulation.authorizer()?.clone();
-        let initial = self.simulation.environment().acls.iter().flatten();
+        let initial = self.simulation.config().acls.iter().flatten();
         authorizer.acls = initial.cloned().collect();
         let mut was_denied = is_denied(&authorizer);
         let mut change = None;

@@ -11,7 +11,7 @@ mod bursts;
 
 use std::collections::VecDeque;
 
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::{BrokerState, Exception, Fact, MemberLoss, Precedence, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};

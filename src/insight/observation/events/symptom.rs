@@ -8,7 +8,7 @@ use crate::insight::observation::message::Message;
 use crate::insight::observation::names;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::SkippedMarker;
 use crate::sim::fact::symptom::{Detail, Symptom, SymptomKind};
 use crate::text::strings::escaped;

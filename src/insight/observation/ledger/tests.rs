@@ -240,7 +240,7 @@ proptest! {
 fn a_missing_acknowledgement_fails_the_ledger_audit() {
     let mut config = support::world();
     config.producers[0].loads = vec![support::load(1_000)];
-    let mut simulation = Simulation::from_setup(&std::sync::Arc::new(config).into());
+    let mut simulation = Simulation::new(config.into());
     let _reached = simulation.advance_to(SimTime::from_seconds(1), u64::MAX);
     let mut batch = EventBatch::default();
     simulation.drain(&mut batch);

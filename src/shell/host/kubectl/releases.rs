@@ -6,7 +6,7 @@ use crate::shell::machine::{Machine, Status, invalid, unsupported};
 use crate::shell::options::Options;
 use crate::shell::{expand, filters, tool};
 use crate::sim::command::deploy::{ApplicationChanges, Target};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::log_event::Process;
 use crate::sim::time::{SimSpan, SimTime};
 

@@ -6,7 +6,7 @@ use crate::kafka::acl::{AclOperation, ResourceType};
 use crate::kafka::settings::OffsetReset;
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::log::batches::FetchMinimum;
 use crate::sim::runtime::context::Context;

@@ -15,7 +15,7 @@ use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::cluster::broker::bulk::Bulk;
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::LinkState;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
 use crate::sim::runtime::context::Context;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use crate::kafka::acl::{AclOperation, CLUSTER, ResourceType};
 use crate::kafka::error::ErrorCode;
 use crate::kafka::message;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::fact::log_event::{BrokerEvent, Denial};
 use crate::sim::fact::symptom::Detail;

@@ -10,7 +10,7 @@ use crate::kafka::config::catalog::Component;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::config::BrokerConfig;
-use crate::sim::config::environment::{BrokerHost, Capacity};
+use crate::sim::config::host::Capacity;
 use crate::sim::fact::log_event::BrokerEvent;
 use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::BrokerIndex;
@@ -58,15 +58,15 @@ pub enum Space {
 }
 
 impl Disk {
-    pub(super) fn new(config: &BrokerConfig, host: BrokerHost) -> Self {
+    pub(super) fn new(config: &BrokerConfig) -> Self {
         Self {
             rate: config.append_rate,
             free_at: SimTime::ZERO,
             bytes: 0,
             space: Space::Free,
-            capacity: host.disk,
+            capacity: config.host.disk,
             headroom: 0,
-            recovery_rate: host.recovery_rate.unwrap_or(RECOVERY_RATE),
+            recovery_rate: config.host.recovery_rate.unwrap_or(RECOVERY_RATE),
             filler: None,
             busy: SimSpan::ZERO,
             busy_from: SimTime::ZERO,

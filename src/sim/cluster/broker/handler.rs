@@ -13,7 +13,7 @@ use crate::kafka::wire::{
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::sockets::Write;
 use crate::sim::cluster::broker::{Process, authorize};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, MovedLeader};
 use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};

@@ -5,7 +5,7 @@
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::handler::send_reset;
 use crate::sim::cluster::broker::{Broker, consumers};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::Detail;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::context::Context;

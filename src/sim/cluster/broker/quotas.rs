@@ -11,7 +11,7 @@ use std::sync::Arc;
 use crate::kafka::quota::{Quota, QuotaEntity, QuotaSensor, QuotaShare, quota_of};
 use crate::sim::cluster::Cluster;
 use crate::sim::config::Config;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::protocol::request::{ApiKey, RequestId};
 use crate::sim::runtime::access::Access;

@@ -6,7 +6,7 @@
 
 use super::thread::Thread;
 use super::{Application, Load, PendingRecord};
-use crate::sim::config::{OnFailed, Pacing};
+use crate::sim::config::Pacing;
 use crate::sim::fact::latency::{LatencyLimit, RecordLatency};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::unsent::Unsent;
@@ -168,9 +168,10 @@ impl Application {
             for thread in self.threads.iter().filter(|it| it.load == Some(index)) {
                 due -= 1.0 + thread.extra_intervals;
                 let is_new = |record: &&PendingRecord| record.before.is_none();
-                let spilled = match load.config.on_failed {
-                    OnFailed::Count => thread.backlog.len(),
-                    _ => thread.backlog.iter().filter(is_new).count(),
+                let spilled = if load.config.on_failed.keeps_record() {
+                    thread.backlog.iter().filter(is_new).count()
+                } else {
+                    thread.backlog.len()
                 };
                 // At `rate = "max"`, a thread always waits with its next record.
                 let waiting = thread

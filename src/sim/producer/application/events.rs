@@ -2,7 +2,6 @@
 //! metadata updated, and batches completed or failed.
 
 use crate::sim::config::OnFailed;
-use crate::sim::config::environment::FailedSend;
 use crate::sim::fact::{BlockedOn, Fact, Limit};
 use crate::sim::ids::TopicIndex;
 use crate::sim::producer::api::Route;
@@ -90,7 +89,7 @@ impl Application {
     /// A record for `topic` has failed for good, which ends the process if its load says so.
     pub(super) fn note_failed_send(&mut self, now: SimTime, topic: TopicIndex) {
         let mut loads = self.loads.iter();
-        if loads.any(|it| it.config.topic == topic && it.on_failed == Some(FailedSend::Exit)) {
+        if loads.any(|it| it.config.topic == topic && it.config.on_failed == OnFailed::Exit) {
             self.exit_at = self.exit_at.min(now);
         }
     }
@@ -111,7 +110,7 @@ impl Application {
             return;
         };
         let policy = load.config.on_failed;
-        if policy == OnFailed::Count {
+        if !policy.keeps_record() {
             return;
         }
         let thread = &mut self.threads[thread_index];

@@ -1,8 +1,7 @@
 //! The producer's half of a `source` load: it sends the records of one `poll()`, then flushes, or
 //! commits them with their offsets, and reports back to the consumer.
 
-use crate::sim::config::Call;
-use crate::sim::config::environment::FailedSend;
+use crate::sim::config::{Call, OnFailed};
 use crate::sim::fact::exception::Remedy;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::sim::producer::api::Outcome;
@@ -160,7 +159,7 @@ impl Application {
 
     /// A record failed outside a transaction.
     pub(super) fn fail_source_record(&mut self) {
-        if self.source.is_some() && self.loads[0].on_failed != Some(FailedSend::Skip) {
+        if self.source.is_some() && self.loads[0].config.on_failed != OnFailed::Skip {
             self.fail_source();
         }
     }

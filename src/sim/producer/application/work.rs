@@ -1,10 +1,8 @@
 //! Work that a producer application's threads do around `send()`: compression, delivery callbacks
 //! in `poll()`, and replacing the client after a number of records.
 
-use crate::compact::SortedMap;
 use crate::kafka::compression::compression_time_ns;
 use crate::kafka::settings::CompressionType;
-use crate::sim::config::environment::LoadWork;
 use crate::sim::config::{LoadConfig, Pacing, Polling, ValueConfig};
 use crate::sim::producer::application::{Application, Load, Waiting};
 use crate::sim::producer::dialect::Dialect;
@@ -23,19 +21,17 @@ pub(super) struct Churn {
     is_closed: bool,
 }
 
-impl Application {
-    pub(crate) fn with_work(mut self, work: &SortedMap<usize, LoadWork>) -> Self {
-        for (&load, work) in work {
-            self.loads[load].on_failed = work.on_failed;
-            self.loads[load].churn = work.records_per_client.map(|records_per_client| Churn {
-                records_per_client,
-                records: 0,
-                is_closed: false,
-            });
+impl Churn {
+    pub(super) const fn new(records_per_client: u32) -> Self {
+        Self {
+            records_per_client,
+            records: 0,
+            is_closed: false,
         }
-        self
     }
+}
 
+impl Application {
     /// `send()` compresses with this codec from now on. That caps each thread's rate, and leaves a
     /// lower rate as it is.
     pub(crate) fn compress_with(&mut self, codec: CompressionType) {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::command::operation::AddressFault;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Disconnect;
 use crate::sim::fact::log_event::{
     Endpoint, LogEvent, NetworkEvent, Process, ProducerEvent, Retry,

@@ -7,7 +7,7 @@
 use crate::kafka::transport::HandshakeStep;
 use crate::kafka::wire::api_versions_request_bytes;
 use crate::sim::command::operation::Address;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::{Disconnect, Fact, Node, log_event};
 use crate::sim::ids::BrokerIndex;
 use crate::sim::producer::api::Closing;

@@ -8,7 +8,7 @@ use crate::kafka::listeners::Disagreement;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transport::HandshakeStep;
 use crate::sim::command::operation::{Address, AddressFault};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::log_event::{LogEvent, Lost, Process, RdkafkaEvent, ThreadEvent};
 use crate::sim::fact::{Disconnect, Node};
 use crate::sim::producer::connections::{InFlight, Slot};

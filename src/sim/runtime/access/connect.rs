@@ -3,7 +3,7 @@
 
 use crate::kafka::exception::ExceptionClass;
 use crate::sim::command::operation::{Address, AddressFault, Validity};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::ids::BrokerIndex;

@@ -10,7 +10,7 @@ use crate::kafka::message::SSL_HANDSHAKE_FAILED;
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::transport::{ClientTransport, HandshakeStep, Mechanism};
 use crate::sim::command::operation::{Credential, Validity};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::fact::exception::Subclass;
 use crate::sim::fact::symptom::{Detail, SymptomKind};

@@ -6,7 +6,7 @@ use super::stream::{Path, Stream, wire_time};
 use super::{Direction, Lane, LinkIndex, Network, Socket};
 use crate::kafka::transport::SendBuffer;
 use crate::sim::config::LinkConfig;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::Utilization;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::runtime::rng::{self, Purpose};

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::kafka::config::consumer;
 use crate::kafka::version::KafkaVersion;
+use crate::sim::config::host::ClientHost;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
 use crate::sim::ids::{ConsumerIndex, GroupIndex, PartitionIndex};
 use crate::sim::protocol::consumer::{Identity, Join, MemberId};
@@ -148,6 +149,10 @@ impl Simulation {
             topics: join.topics.clone(),
             micro_records_per_second: None,
             start: SimTime::NEVER,
+            given: Vec::new(),
+            instance_id: None,
+            host: ClientHost::default(),
+            is_reserved: false,
         });
         self.add_consumer_slots();
         self.reconfigurations += 1;

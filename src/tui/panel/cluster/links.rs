@@ -10,7 +10,7 @@ use crate::insight::measurement::condition::RECENT;
 use crate::insight::observation::metrics::sampler::pressure::Load;
 use crate::sim::command::operation::Address;
 use crate::sim::config::Peer;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::fact::{LinkState, Node};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};

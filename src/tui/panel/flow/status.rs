@@ -250,7 +250,7 @@ fn reaction(scene: &Scene<'_>, pipeline: &Pipeline) -> Option<String> {
         OnRefused::Pause(span) => format!("retries refused records after {}", number::span(span)),
     });
     let failed = (totals.records_failed > 0).then(|| match load.on_failed {
-        OnFailed::Count => "drops failed records".to_owned(),
+        OnFailed::Count | OnFailed::Exit | OnFailed::Skip => "drops failed records".to_owned(),
         OnFailed::Resend => "resends failed records".to_owned(),
         OnFailed::Spill => "spills failed records to a local queue".to_owned(),
     });

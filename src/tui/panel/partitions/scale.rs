@@ -12,7 +12,7 @@ const HEADROOM: f64 = 1.25;
 
 fn planned<'a>(scene: &Scene<'a>) -> &'a LoadScale {
     let session = scene.session;
-    let compute = || LoadScale::of(&session.scenario().setup, session.rehearsal().is_some());
+    let compute = || LoadScale::of(&session.scenario().config, session.rehearsal().is_some());
     session.insight().load_scale.get_or_init(compute)
 }
 

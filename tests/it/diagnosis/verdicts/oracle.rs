@@ -35,7 +35,7 @@ fn ids(partition: u32, first: u64, records: u32) -> impl Iterator<Item = Id> {
 
 impl Oracle {
     pub fn of(scenario: &Scenario, keys: impl Iterator<Item = String>) -> Self {
-        let mut simulation = Simulation::from_setup(&scenario.setup);
+        let mut simulation = Simulation::new(scenario.config.clone());
         let mut oracle = Self::default();
         let mut output = EventBatch::default();
         while simulation.now() < simulation.end() {

@@ -4,7 +4,6 @@
 use super::windowed::{Period, Windowed, micros};
 use crate::kafka::histogram::Union;
 use crate::sim::Simulation;
-use crate::sim::config::environment::ClientIndex;
 use crate::sim::fact::latency::{RecordLatency, RecordState};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
@@ -185,14 +184,6 @@ fn saturated(records: u64) -> u32 {
 /// Whether an application falls behind its rate even on a healthy cluster: it waits for its
 /// acknowledgements, its commits or its new clients.
 fn waits_for_results(producer: ProducerIndex, simulation: &Simulation) -> bool {
-    let host = simulation
-        .environment()
-        .clients
-        .get(&ClientIndex::Producer(producer));
-    simulation.config().producers[producer.index()].waits_for_results()
-        || host.is_some_and(|host| {
-            host.loads
-                .values()
-                .any(|it| it.records_per_client.is_some())
-        })
+    let producer = &simulation.config().producers[producer.index()];
+    producer.waits_for_results() || producer.churns_clients()
 }

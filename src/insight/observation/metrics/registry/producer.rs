@@ -6,7 +6,7 @@ use crate::insight::observation::metrics::latency::windowed::{Percentile, Period
 use crate::insight::observation::metrics::reading::Reading;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::kafka::metric_name::{MetricKind, ProducerMetric};
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::view::{ProducerView, ThreadState, ThreadView};
 

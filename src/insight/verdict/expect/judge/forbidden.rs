@@ -11,7 +11,6 @@ use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::observation::real_clients::{Contents, Count};
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
-use crate::sim::config::OnFailed;
 use crate::sim::ids::ProducerIndex;
 use crate::text::number;
 
@@ -128,7 +127,7 @@ impl Records<'_> {
 
     fn aborted_by(self, producer: ProducerIndex) -> Count {
         let loads = &self.simulation.config().producers[producer.index()].loads;
-        let may_redo = loads.iter().any(|it| it.on_failed != OnFailed::Count)
+        let may_redo = loads.iter().any(|it| it.on_failed.keeps_record())
             || self.source_producers().any(|it| it == producer);
         match self.accounts.aborted.of(producer) {
             1.. if may_redo => Count::new(0, Some(SENT_AGAIN.to_owned())),

@@ -14,7 +14,7 @@ use crate::kafka::transaction::{
 };
 use crate::kafka::transaction_message as message;
 use crate::kafka::version::KafkaVersion;
-use crate::sim::config::environment::ClientIndex;
+use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Exception;
 use crate::sim::producer::java::client::Client;
 use crate::sim::producer::java::errors::exception_of;

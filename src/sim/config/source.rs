@@ -1,17 +1,7 @@
-//! Consumer group inputs that `Config` cannot hold: static members and `source` loads.
+//! The configuration of a `source` load, which produces what it consumes.
 
-use std::sync::Arc;
-
-use crate::compact::SortedMap;
 use crate::sim::ids::{ConsumerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct GroupSetup {
-    /// The `group.instance.id` of each static member.
-    pub(crate) instance_ids: SortedMap<ConsumerIndex, Arc<str>>,
-    pub(crate) sources: Vec<SourceConfig>,
-}
 
 /// A consume-transform-produce application: a consumer and a producer in one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
