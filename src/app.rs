@@ -19,14 +19,14 @@ pub(crate) mod merge;
 pub(crate) mod options;
 pub mod placement;
 pub(crate) mod record;
-pub mod recording;
+pub(crate) mod recording;
 #[cfg(test)]
 mod reference;
 pub mod rehearse;
 pub(crate) mod run;
 pub(crate) mod runbook;
 pub(crate) mod scaffold;
-pub mod screenshot;
+pub(crate) mod screenshot;
 pub(crate) mod serve;
 pub(crate) mod shot;
 pub mod swarm;

@@ -1,12 +1,15 @@
 //! Starts the interactive front end for a subcommand: the dashboard, or the line-based plain mode.
 
+mod demo;
+
 use std::io::{self, IsTerminal};
 use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::Once;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use super::options::screen::ScreenOptions;
-use super::recording::saved::{self, Invocation};
+use super::recording::saved;
 use super::screenshot::ansi;
 use super::{print, refuse, unwritten_to};
 use crate::os::home::{self, State};
@@ -16,12 +19,15 @@ use crate::report::serve::Exporter;
 use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::tui::frontend::event_loop::{self, Cue, Library};
+use crate::tui::frontend::input_log::InputLog;
 use crate::tui::frontend::picker::Activity;
 use crate::tui::frontend::plain;
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::pace::Speed;
 use crate::tui::{Checklist, Launch, Outcome, Run, Start};
 use crate::wire::ServeFrame;
+
+use demo::Invocation;
 
 /// Optional inputs of the front end, which only some subcommands provide.
 #[derive(Default)]
@@ -86,7 +92,10 @@ pub(crate) fn browse(
         arguments: extras.arguments,
         config_file: config_file.as_deref(),
     };
-    let save_demo = |log: &_, run: &_, file: &_| saved::save(log, run, file, invocation);
+    let save_demo = |log: &InputLog, run: &_, wanted: &_| {
+        let command = |size, file: &Path| demo::command(&log.first, size, file, invocation);
+        saved::save(log, run, wanted, command)
+    };
     let launch = Launch {
         settings: screen.settings()?,
         checklist: extras.checklist,

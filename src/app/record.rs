@@ -1,5 +1,7 @@
 //! `kdrill record`: opens a run, and renders it as an asciicast or GIF.
 
+mod attempt;
+
 use std::path::PathBuf;
 
 use clap::Args;
@@ -9,16 +11,22 @@ use super::options::monitor::MonitorOptions;
 use super::options::screen::AppearanceOptions;
 use super::options::{Defaulted, DefaultedParser};
 use super::placement::ClusterOptions;
-use super::recording::attempt::Attempt;
 use super::recording::fix::Wanted;
-use super::recording::{self, Asciicast, Options, Request, Script};
-use super::refuse;
+use super::recording::journal::{self, Journal};
+use super::recording::request::{Direction, Encoding, Request};
+use super::recording::{Asciicast, Recording, Script};
+use super::{refuse, unwritten};
 use crate::command::units::duration;
 use crate::os::output::has_extension;
-use crate::os::{Exit, check_extension, protect_inputs};
-use crate::scenario::Overrides;
+use crate::os::progress::{interrupt_flag, supervise};
+use crate::os::{Exit, check_extension, open_output, print_error, protect_inputs};
+use crate::scenario::{Overrides, Scenario, select};
+use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
+use crate::text::strings::escaped;
 use crate::tui::state::pace::Speed;
+
+use attempt::Replay;
 
 /// Render a run as an asciinema recording or a GIF.
 #[derive(Args)]
@@ -96,63 +104,137 @@ pub(crate) struct RecordArgs {
 }
 
 impl RecordArgs {
-    pub(crate) fn run(self) -> Result<Exit, Exit> {
-        protect_inputs(
-            self.output.as_deref(),
-            self.keys
-                .iter()
-                .chain(&self.appearance.config)
-                .chain(&self.script)
-                .chain(&self.cluster.on),
-        )?;
-        let named = self.output.as_deref().filter(|_| !self.asciicast.is_given);
+    /// Records a GIF if the output is named `*.gif`, and an asciicast otherwise.
+    pub(crate) fn run(&self) -> Result<Exit, Exit> {
+        let output = self.output.as_deref();
+        let inputs = [
+            &self.keys,
+            &self.appearance.config,
+            &self.script,
+            &self.cluster.on,
+        ];
+        protect_inputs(output, inputs.into_iter().flatten())?;
         // An asciicast is a sequence of JSON lines.
-        check_extension(named, &["gif", "cast", "json", "jsonl"])?;
-        let script = self
-            .keys
-            .as_deref()
-            .map_or(Ok(Script::default()), Script::read)
-            .map_err(refuse)?;
+        let extensions = ["gif", "cast", "json", "jsonl"];
+        check_extension(output.filter(|_| !self.asciicast.is_given), &extensions)?;
+        let request = self.request()?;
+        let Replay {
+            session,
+            journal,
+            note,
+        } = self.open(&request.script).map_err(refuse)?;
+
+        let interrupted = interrupt_flag();
+        let inputs = session.scenario().files().iter().chain([&self.scenario]);
+        let destination = open_output(output, inputs)?;
+        let supervision = supervise(&session.scenario().name, Some(interrupted.clone()));
+        let recording = Recording::of(session, journal, &request, &interrupted)?;
+        drop(supervision);
+        if let Some(note) = &recording.note {
+            print_error(&format!("note: {note}"));
+        }
+        destination
+            .write_bytes(&recording.bytes)
+            .map_err(unwritten)?;
+        if let Some(path) = output {
+            print_error(&format!("wrote {}", escaped(&path.to_string_lossy())));
+        }
+        let result = recording.result.as_ref();
+        // `--to` can end the recording before the verdict.
+        let note = note.filter(|_| result.is_some() || self.to.is_none());
+        Ok(note.map_or(Exit::Held, |note| attempt::compare(&note, result)))
+    }
+
+    /// Reads the key script and the settings.
+    fn request(&self) -> Result<Request, Exit> {
+        let script = self.keys.as_deref().map(Script::read).transpose();
+        let script = script.map_err(refuse)?.unwrap_or_default();
         let is_gif = self
             .output
             .as_ref()
             .is_some_and(|it| has_extension(it, "gif"));
         let scale = self.scale.check(is_gif, self.size)?;
-        let fix = self
-            .fix
-            .as_deref()
-            .map(Wanted::parse)
-            .transpose()
-            .map_err(refuse)?;
-        let request = Request {
-            settings: self.appearance.settings()?,
-            journal: self.follow_journal,
-            scenario: self.scenario,
-            overrides: Overrides {
-                seed: self.seed,
-                until: None,
-                set: [self.set, self.monitor.overrides(), self.cluster.overrides()].concat(),
-                vary: None,
-            },
+        let fix = self.fix.as_deref().map(Wanted::parse).transpose();
+        let direction = match fix.map_err(refuse)? {
+            _ if self.script.is_some() => Direction::OnCall,
+            None if !self.auto => Direction::Scripted,
+            fix => Direction::Auto(fix),
+        };
+        let encoding = if is_gif {
+            let keeps_fps = self.fps.is_given;
+            Encoding::Gif { scale, keeps_fps }
+        } else {
+            Encoding::Cast(self.asciicast.value)
+        };
+        Ok(Request {
             size: self.size,
             fps: self.fps.value,
             speed: Speed::nearest(self.speed),
             from: self.from,
             to: self.to,
+            settings: self.appearance.settings()?,
             script,
-            format: self.asciicast.value,
-            output: self.output,
-        };
-        let options = Options {
-            is_auto: self.auto || fix.is_some(),
-            fix,
-            scale,
+            direction,
+            encoding,
             shows_keys: self.show_keys,
-            attempt: self.script.map(|script| Attempt { script }),
-            cluster: self.cluster,
-            keeps_fps: self.fps.is_given,
+        })
+    }
+
+    fn overrides(&self) -> Overrides {
+        Overrides {
+            seed: self.seed,
+            set: [
+                self.set.clone(),
+                self.monitor.overrides(),
+                self.cluster.overrides(),
+            ]
+            .concat(),
+            ..Overrides::default()
+        }
+    }
+
+    /// The run in which the key script `keys` is played.
+    fn open(&self, keys: &Script) -> Result<Replay, String> {
+        if let Some(path) = &self.script {
+            return attempt::open(self, path);
+        }
+        if keys.is_saved_session() && (SimSpan::ZERO < self.from || self.follow_journal.is_some()) {
+            return Err(
+                "error: --from and --follow-journal do not apply to a saved session".to_owned(),
+            );
+        }
+        let (session, journal) = if let Some(mode) = keys.rehearsal() {
+            (attempt::begin_rehearsal(self, mode)?, Journal::new())
+        } else {
+            let (scenario, journal) = self.load(keys.until())?;
+            (Session::open(scenario, Memory::Snapshots), journal)
         };
-        recording::execute(&request, &options)
+        Ok(Replay {
+            session,
+            journal,
+            note: None,
+        })
+    }
+
+    fn load(&self, until: Option<SimSpan>) -> Result<(Scenario, Journal), String> {
+        let overrides = Overrides {
+            until,
+            ..self.overrides()
+        };
+        let scenario = self.cluster.open(&self.scenario, &overrides)?;
+        let loaded = match &self.follow_journal {
+            None => (scenario, Journal::new()),
+            Some(path) => journal::split(select::open_one(path, &self.overrides())?, &scenario)?,
+        };
+        let from = self.from;
+        let end = loaded.0.config.duration;
+        let to = self.to.map_or(end, |to| to.min(end));
+        if to < from {
+            return Err(format!(
+                "error: the recording would end at {to}, before it begins at {from}\n\ngive an earlier --from"
+            ));
+        }
+        Ok(loaded)
     }
 }
 
@@ -170,6 +252,7 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 mod tests {
     use super::*;
     use crate::app::options::parse;
+    use crate::app::recording::request::FPS;
 
     #[test]
     fn record_rejects_max_speed_and_zero_fps() {
@@ -185,7 +268,7 @@ mod tests {
             let fps = parse::<RecordArgs>(words).unwrap().fps;
             (fps.value, fps.is_given)
         };
-        assert_eq!(fps(&["a"]), (recording::FPS, false));
+        assert_eq!(fps(&["a"]), (FPS, false));
         assert_eq!(fps(&["a", "--fps", "15"]), (15, true));
     }
 }

@@ -36,7 +36,6 @@ use crate::tui::{Checklist, Run, Start};
 use recorder::Recorder;
 
 pub use super::attempts;
-pub(crate) use super::placement::ClusterOptions;
 pub use super::placement::{begin, open_rehearsal, own_cluster};
 
 /// The bound of random seeds, which keeps them short enough to retype.

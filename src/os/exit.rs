@@ -2,6 +2,8 @@
 
 use std::process::ExitCode;
 
+use super::interrupt::Interrupted;
+
 /// The process's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Exit {
@@ -51,6 +53,12 @@ impl Exit {
             Self::Unwritten => 4,
             Self::Interrupted => 5,
         }
+    }
+}
+
+impl From<Interrupted> for Exit {
+    fn from(_: Interrupted) -> Self {
+        Self::Interrupted
     }
 }
 

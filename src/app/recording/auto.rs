@@ -9,7 +9,6 @@ use super::request::Request;
 use super::script::Action;
 use super::story::{self, Story};
 use super::storyboard::{Stop, Storyboard};
-use crate::app::refuse;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::os::interrupt::Interrupted;
@@ -65,6 +64,10 @@ struct Closing {
 
 /// Plans the demo from the run's current time to its horizon, and prepares the dashboard for it.
 pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Result<Plan, Exit> {
+    let refuse = |problem: String| {
+        print_error(&problem);
+        Exit::Usage
+    };
     let named = fix.map(|it| it.named(run)).transpose().map_err(refuse)?;
     let is_whole = request.from == SimSpan::ZERO && request.to.is_none();
     let from = run.session.now();

@@ -10,11 +10,11 @@ use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
 /// Command lines with their simulated times, in order.
-pub(super) type Journal = VecDeque<(SimTime, String)>;
+pub(crate) type Journal = VecDeque<(SimTime, String)>;
 
 /// Splits a saved run into the scenario without the commands that `original` lacks, and those
 /// commands. The saved run's seed and overrides are kept, so that the replay has the same digest.
-pub(super) fn split(
+pub(crate) fn split(
     mut saved: Scenario,
     original: &Scenario,
 ) -> Result<(Scenario, Journal), String> {

@@ -1,10 +1,9 @@
-//! What `kdrill record` is asked to record, and its default timing.
-
-use std::path::PathBuf;
+//! What a recording shows, how it is stored, and its default timing.
 
 use super::cast::Asciicast;
+use super::fix::Wanted;
 use super::script::Script;
-use crate::scenario::Overrides;
+use crate::app::screenshot::raster::Scale;
 use crate::sim::time::SimSpan;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;
@@ -14,31 +13,65 @@ pub(crate) const FPS: u32 = 15;
 /// How long the last frame is shown.
 pub(super) const TAIL_MICROS: u64 = 2_000_000;
 
-/// The run to record, and the options of the recording.
+/// What the frames of a recording show, and how they are stored.
 #[derive(Clone, Debug)]
-pub struct Request {
-    /// A scenario file or library name.
-    pub scenario: PathBuf,
-    /// The seed and `--set` overrides.
-    pub overrides: Overrides,
+pub(crate) struct Request {
     /// The terminal size in columns and rows.
-    pub size: (u16, u16),
+    pub(crate) size: (u16, u16),
     /// Frames per second, 5 to 60.
-    pub fps: u32,
+    pub(crate) fps: u32,
     /// Simulated seconds per second of the recording.
-    pub speed: Speed,
+    pub(crate) speed: Speed,
     /// The simulated time of the first frame.
-    pub from: SimSpan,
+    pub(crate) from: SimSpan,
     /// The simulated time of the last frame; the end of the run by default.
-    pub to: Option<SimSpan>,
+    pub(crate) to: Option<SimSpan>,
     /// The dashboard's appearance settings.
-    pub settings: Settings,
+    pub(crate) settings: Settings,
     /// The keys to press and the text to type.
-    pub script: Script,
-    /// A saved run of the scenario, whose commands are typed at their original times.
-    pub journal: Option<PathBuf>,
-    /// The asciicast version.
-    pub format: Asciicast,
-    /// The output file; `None` is standard output.
-    pub output: Option<PathBuf>,
+    pub(crate) script: Script,
+    pub(crate) direction: Direction,
+    pub(crate) encoding: Encoding,
+    /// Whether each pressed key is shown in a corner.
+    pub(crate) shows_keys: bool,
+}
+
+/// What decides the keys and the pace.
+#[derive(Clone, Debug)]
+pub(crate) enum Direction {
+    /// The key script, at the given speed.
+    Scripted,
+    /// The commands of a rehearsal, from the page to the debrief.
+    OnCall,
+    /// The story of the incident, and then that of a change.
+    Auto(Option<Wanted>),
+}
+
+/// The kind of file.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Encoding {
+    Cast(Asciicast),
+    Gif {
+        scale: Scale,
+        /// Whether the frame rate must not be lowered to limit the size.
+        keeps_fps: bool,
+    },
+}
+
+impl Request {
+    /// An asciicast of `script` over the whole run, in real time.
+    pub(crate) fn new(size: (u16, u16), settings: Settings, script: Script) -> Self {
+        Self {
+            size,
+            fps: FPS,
+            speed: Speed::REAL,
+            from: SimSpan::ZERO,
+            to: None,
+            settings,
+            script,
+            direction: Direction::Scripted,
+            encoding: Encoding::Cast(Asciicast::V2),
+            shows_keys: false,
+        }
+    }
 }

@@ -22,6 +22,7 @@ use super::header::Header;
 use crate::command::screen::Moment;
 use crate::command::units;
 use crate::os::input::{self, FileKind};
+use crate::rehearsal::Mode;
 use crate::secrets::{Secrets, Syntax};
 use crate::session::effects::MeasuredChange;
 use crate::sim::time::{SimSpan, SimTime};
@@ -120,6 +121,21 @@ impl Script {
             }
         }
         Ok(Self { actions, header })
+    }
+
+    /// Whether the script is a saved session, which has its own start and commands.
+    pub(crate) const fn is_saved_session(&self) -> bool {
+        self.header.is_some()
+    }
+
+    /// The mode of a saved session that was a rehearsal.
+    pub(crate) fn rehearsal(&self) -> Option<Mode> {
+        self.header.as_ref()?.rehearsal()
+    }
+
+    /// The `--until` of a saved session.
+    pub(crate) fn until(&self) -> Option<SimSpan> {
+        self.header.as_ref()?.until
     }
 
     /// Learns the script's secrets in advance: a password is recognized only by what follows it

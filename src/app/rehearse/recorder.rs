@@ -1,9 +1,12 @@
 //! Stores an interactive attempt as soon as it has a debrief, so that a killed process loses none.
 
 use crate::app::attempts::{self, Attempt};
-use crate::app::recording;
-use crate::os::print_error;
+use crate::os::output::Destination;
+use crate::os::{home, print_error};
+use crate::rehearsal::Mode;
 use crate::rehearsal::debrief::Debrief;
+use crate::session::Session;
+use crate::text::strings::escaped;
 use crate::tui::Run;
 use crate::tui::state::rehearsal::Rehearsing;
 
@@ -36,7 +39,7 @@ impl<'a> Recorder<'a> {
         // A debrief outlives a restart, so it does not show that this attempt is decided.
         let is_decided = run.model.rehearsal.stage == Rehearsing::Decided;
         if let Some(debrief) = debrief.filter(|_| is_decided && !self.was_decided) {
-            let _repeated_on_exit = recording::attempt::save(&run.session, debrief, self.arguments);
+            let _repeated_on_exit = save_script(&run.session, debrief, self.arguments);
             self.add_to_history(debrief);
             self.is_stored = true;
         }
@@ -46,7 +49,7 @@ impl<'a> Recorder<'a> {
     /// Saves the script again, because later input can show that a value is secret, and prints the
     /// messages.
     pub(super) fn finish(mut self, run: &Run, debrief: &Debrief) {
-        let saved = recording::attempt::save(&run.session, debrief, self.arguments);
+        let saved = save_script(&run.session, debrief, self.arguments);
         if !self.is_stored {
             self.add_to_history(debrief);
         }
@@ -66,4 +69,26 @@ impl<'a> Recorder<'a> {
             report(&format!("warning: {error}"));
         }
     }
+}
+
+/// Saves an operator-mode attempt in the state directory, and returns a message with the command
+/// that records it.
+/// `incident` has the arguments that select the incident, such as `slow-acks --variant 3`.
+fn save_script(session: &Session, debrief: &Debrief, incident: &str) -> Option<String> {
+    let folder = home::state_folder().filter(|_| session.mode() == Mode::Operator)?;
+    let file = folder.join("last-attempt.txt");
+    let path = file.display().to_string();
+    let command = escaped(&format!(
+        "kdrill record {incident} --script {} -o attempt.cast",
+        shell_words::quote(&path)
+    ));
+    let text = format!("# {command}\n{}", session.attempt_script(debrief));
+    // A folder that cannot be created fails the write.
+    let _created = std::fs::create_dir_all(&folder);
+    Some(
+        match Destination::file(&file).and_then(|it| it.write(&text)) {
+            Ok(()) => format!("To record this rehearsal for a review: {command}"),
+            Err(error) => format!("warning: {error}"),
+        },
+    )
 }

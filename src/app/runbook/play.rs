@@ -376,9 +376,3 @@ fn shortened(mut output: String) -> String {
     }
     output
 }
-
-impl From<Interrupted> for Exit {
-    fn from(_: Interrupted) -> Self {
-        Self::Interrupted
-    }
-}

@@ -3,45 +3,47 @@
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier};
 
+use std::path::Path;
+
 use super::frames::Take;
 use super::*;
-use crate::app::recording::{Asciicast, Script};
-use crate::app::rehearse::ClusterOptions;
-use crate::scenario::Overrides;
+use crate::app::recording::{Script, journal};
+use crate::scenario::{Overrides, select};
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::{Settings, Switch};
 
 const SIZE: (u16, u16) = (100, 30);
+const INCIDENT: &str = "tests/fixtures/incidents/slow-acks.toml";
 
 fn request(script: &str) -> Request {
     Request {
-        scenario: "dead-leader".into(),
-        overrides: Overrides {
-            set: vec!["narration=[]".to_owned()],
-            ..Overrides::default()
-        },
-        size: SIZE,
         fps: 5,
         speed: Speed::Power(2),
         from: SimSpan::from_seconds(8),
         to: Some(SimSpan::from_seconds(16)),
-        settings: Settings::default(),
-        journal: None,
-        script: Script::parse(script).unwrap(),
-        format: Asciicast::V2,
-        output: None,
+        ..Request::new(SIZE, Settings::default(), Script::parse(script).unwrap())
     }
 }
 
+fn narrated(name: impl AsRef<Path>, narration: &str) -> Scenario {
+    let overrides = Overrides {
+        set: vec![format!("narration={narration}")],
+        ..Overrides::default()
+    };
+    select::open_one(name.as_ref(), &overrides).unwrap()
+}
+
+fn open(name: impl AsRef<Path>) -> Scenario {
+    narrated(name, "[]")
+}
+
 fn director(request: &Request) -> Director {
-    let (scenario, journal) =
-        crate::app::recording::load(request, &ClusterOptions::default()).unwrap();
-    Director::new(
-        Session::open(scenario, crate::session::Memory::Snapshots),
-        journal,
-        request,
-        &AtomicBool::new(false),
-    )
+    director_of(open("dead-leader"), Journal::new(), request)
+}
+
+fn director_of(scenario: Scenario, journal: Journal, request: &Request) -> Director {
+    let session = Session::open(scenario, crate::session::Memory::Snapshots);
+    Director::new(session, journal, request, &AtomicBool::new(false))
 }
 
 impl Director {
@@ -63,8 +65,8 @@ fn takes(director: &mut Director) -> Vec<Take> {
     panic!("the recording does not end");
 }
 
-fn markers(request: &Request) -> Vec<String> {
-    let takes = takes(&mut director(request));
+fn markers(scenario: Scenario, request: &Request) -> Vec<String> {
+    let takes = takes(&mut director_of(scenario, Journal::new(), request));
     takes.into_iter().filter_map(|take| take.marker).collect()
 }
 
@@ -112,15 +114,14 @@ fn recorded_output_reproduces_every_drawn_frame_in_a_terminal() {
 
 #[test]
 fn a_broker_kill_becomes_a_marker() {
-    let markers = markers(&request(""));
+    let markers = markers(open("dead-leader"), &request(""));
     assert_eq!(markers, ["broker 1 killed"]);
 }
 
 #[test]
 fn a_caption_is_a_marker() {
-    let mut request = request("");
-    request.overrides.set = vec!["narration=[{say='Earlier'}, {say='Now', at='9s'}]".to_owned()];
-    assert_eq!(markers(&request), ["Earlier", "Now"]);
+    let scenario = narrated("dead-leader", "[{say='Earlier'}, {say='Now', at='9s'}]");
+    assert_eq!(markers(scenario, &request("")), ["Earlier", "Now"]);
 }
 
 #[test]
@@ -169,16 +170,15 @@ fn a_script_acts_at_its_exact_time_and_the_recording_ends_on_schedule() {
 #[test]
 fn the_question_and_steps_become_markers_but_a_hidden_cause_does_not() {
     let request = Request {
-        scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         to: Some(SimSpan::from_seconds(27)),
         ..request("")
     };
     let step = "OrdersWait fires. Find the broker that everybody waits for.";
-    let markers = markers(&request);
+    let markers = markers(open(INCIDENT), &request);
     assert!(markers[0].ends_with("What is to be done?"), "{markers:?}");
     assert_eq!(markers[1..], [step]);
     assert!(
-        screens(&mut director(&request))
+        screens(&mut director_of(open(INCIDENT), Journal::new(), &request))
             .pop()
             .unwrap()
             .contains(step)
@@ -215,10 +215,8 @@ fn a_replayed_journal_is_typed_on_screen_and_reproduces_the_saved_run() {
     ));
     takes(&mut live);
     let saved = live.run.session.save(Some(&folder.path().join("saved")));
-    let mut again = director(&Request {
-        journal: Some(saved.unwrap()),
-        ..request("")
-    });
+    let (scenario, journal) = journal::split(open(saved.unwrap()), &open("dead-leader")).unwrap();
+    let mut again = director_of(scenario, journal, &request(""));
     assert!(
         screens(&mut again)
             .iter()
@@ -229,23 +227,18 @@ fn a_replayed_journal_is_typed_on_screen_and_reproduces_the_saved_run() {
 
 #[test]
 fn the_journal_of_another_scenario_is_refused() {
-    let request = Request {
-        journal: Some("zombie".into()),
-        ..request("")
-    };
-    let problem = crate::app::recording::load(&request, &ClusterOptions::default()).unwrap_err();
+    let problem = journal::split(open("zombie"), &open("dead-leader")).unwrap_err();
     assert!(problem.starts_with("error: 'zombie' is not a saved run of 'dead-leader'"));
 }
 
 #[test]
 fn a_recording_shows_the_debrief_and_continues_to_its_end_time() {
     let request = Request {
-        scenario: "tests/fixtures/incidents/slow-acks.toml".into(),
         from: SimSpan::from_seconds(108),
         to: Some(SimSpan::from_seconds(113)),
         ..request("")
     };
-    let screens = screens(&mut director(&request));
+    let screens = screens(&mut director_of(open(INCIDENT), Journal::new(), &request));
     assert!(screens.iter().any(|screen| screen.contains("Debrief")));
     assert!(screens.last().unwrap().contains("113.000s"));
 }

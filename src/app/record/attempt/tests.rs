@@ -4,10 +4,9 @@
 use crossterm::event::{KeyCode, KeyEvent};
 
 use super::*;
-use crate::app::recording::{Asciicast, Options, Script, execute};
+use crate::app::options::parse;
 use crate::os::interrupt::{self, Interrupted};
-use crate::scenario::{Overrides, Source};
-use crate::sim::time::SimSpan;
+use crate::scenario::Source;
 use crate::tui::state::front_end::Origin;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
@@ -90,27 +89,15 @@ impl Operator {
     fn record(&self, script: &str) -> Exit {
         let path = |name| self.folder.path().join(name);
         std::fs::write(path("attempt.txt"), script).unwrap();
-        let request = Request {
-            scenario: path("incident.toml"),
-            overrides: Overrides::default(),
-            size: (80, 24),
-            fps: 1,
-            speed: Speed::REAL,
-            from: SimSpan::ZERO,
-            to: None,
-            settings: Settings::default(),
-            script: Script::default(),
-            journal: None,
-            format: Asciicast::V2,
-            output: Some(path("attempt.cast")),
-        };
-        let options = Options {
-            attempt: Some(Attempt {
-                script: path("attempt.txt"),
-            }),
-            ..Options::default()
-        };
-        execute(&request, &options).unwrap()
+        let [incident, script, output] = ["incident.toml", "attempt.txt", "attempt.cast"]
+            .map(|it| path(it).display().to_string());
+        let words = [
+            &incident, "--size", "80x24", "--script", &script, "-o", &output,
+        ];
+        let mut args: RecordArgs = parse(&words).unwrap();
+        // Fewer frames than the flag allows keep the test short.
+        args.fps.value = 1;
+        args.run().unwrap()
     }
 }
 
