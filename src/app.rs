@@ -19,14 +19,12 @@ pub(crate) mod merge;
 pub(crate) mod options;
 pub mod placement;
 pub(crate) mod record;
-pub(crate) mod recording;
 #[cfg(test)]
 mod reference;
-pub mod rehearse;
+pub(crate) mod rehearse;
 pub(crate) mod run;
-pub(crate) mod runbook;
+pub mod runbook;
 pub(crate) mod scaffold;
-pub(crate) mod screenshot;
 pub(crate) mod serve;
 pub(crate) mod shot;
 pub mod swarm;

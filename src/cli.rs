@@ -14,8 +14,6 @@ use clap::{CommandFactory, FromArgMatches};
 use crate::app::refuse;
 use crate::scenario::select;
 
-pub use crate::app::runbook::ChecklistOptions;
-
 /// The complete command line.
 pub fn command() -> clap::Command {
     let root = examples::add(tree::Root::command());

@@ -162,7 +162,7 @@ pub fn rules(text: &str) {
 /// Fuzzes rehearsal scripts, key scripts and `config.toml`.
 pub fn scripts(text: &str) {
     let _rehearsal = crate::rehearsal::script::parse(text);
-    let _keys = crate::app::recording::Script::parse(text);
+    let _keys = crate::recording::Script::parse(text);
     let _settings = file::parse("fuzz", text, Settings::default());
 }
 

@@ -53,6 +53,7 @@ mod logs;
 #[doc(hidden)]
 pub mod os;
 mod promql;
+mod recording;
 #[doc(hidden)]
 pub mod rehearsal;
 mod remedy;

@@ -9,12 +9,12 @@ use std::sync::Once;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use super::options::screen::ScreenOptions;
-use super::recording::saved;
-use super::screenshot::ansi;
 use super::{print, refuse, unwritten_to};
 use crate::os::home::{self, State};
 use crate::os::output::Destination;
 use crate::os::{Exit, print_error};
+use crate::recording::saved;
+use crate::recording::screenshot::ansi;
 use crate::report::serve::Exporter;
 use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
@@ -114,7 +114,7 @@ pub(crate) fn browse(
         exporter: extras.exporter,
         observer: extras.observer.unwrap_or(&|_| {}),
         save_demo: Some(&save_demo),
-        save_screenshot: Some(crate::app::screenshot::save),
+        save_screenshot: Some(crate::recording::screenshot::save),
     };
     let is_lesson = launch.lesson.is_some();
     PANIC_LOG.call_once(|| launch.state.log_panics());

@@ -11,15 +11,15 @@ use super::options::monitor::MonitorOptions;
 use super::options::screen::AppearanceOptions;
 use super::options::{Defaulted, DefaultedParser};
 use super::placement::ClusterOptions;
-use super::recording::fix::Wanted;
-use super::recording::journal::{self, Journal};
-use super::recording::request::{Direction, Encoding, Request};
-use super::recording::{Asciicast, Recording, Script};
 use super::{refuse, unwritten};
 use crate::command::units::duration;
 use crate::os::output::has_extension;
 use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, check_extension, open_output, print_error, protect_inputs};
+use crate::recording::fix::Wanted;
+use crate::recording::journal::{self, Journal};
+use crate::recording::spec::{Direction, Encoding, RecordingSpec};
+use crate::recording::{Asciicast, Recording, Script};
 use crate::scenario::{Overrides, Scenario, select};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimSpan;
@@ -146,7 +146,7 @@ impl RecordArgs {
     }
 
     /// Reads the key script and the settings.
-    fn request(&self) -> Result<Request, Exit> {
+    fn request(&self) -> Result<RecordingSpec, Exit> {
         let script = self.keys.as_deref().map(Script::read).transpose();
         let script = script.map_err(refuse)?.unwrap_or_default();
         let is_gif = self
@@ -166,7 +166,7 @@ impl RecordArgs {
         } else {
             Encoding::Cast(self.asciicast.value)
         };
-        Ok(Request {
+        Ok(RecordingSpec {
             size: self.size,
             fps: self.fps.value,
             speed: Speed::nearest(self.speed),
@@ -252,7 +252,7 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 mod tests {
     use super::*;
     use crate::app::options::parse;
-    use crate::app::recording::request::FPS;
+    use crate::recording::request::FPS;
 
     #[test]
     fn record_rejects_max_speed_and_zero_fps() {

@@ -14,13 +14,14 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use clap::{Args, ValueEnum};
 
+use super::attempts;
 use super::dashboard::{self, Extras, has_terminal};
 use super::draw::record::Record;
 use super::options::address;
 use super::options::monitor::MonitorOptions;
 use super::options::screen::ScreenOptions;
 use super::placement::setting::{Arranged, Detail, Setting, Twists};
-use super::placement::{begin_from, replay_command};
+use super::placement::{begin_from, open_rehearsal, own_cluster, replay_command};
 use super::runbook::{ChecklistOptions, Maintenance};
 use super::{draw, refuse, unwritten};
 use crate::os::output::Destination;
@@ -34,9 +35,6 @@ use crate::scenario::{Overrides, Source, library, select};
 use crate::tui::{Checklist, Run, Start};
 
 use recorder::Recorder;
-
-pub use super::attempts;
-pub use super::placement::{begin, open_rehearsal, own_cluster};
 
 /// The bound of random seeds, which keeps them short enough to retype.
 const DRAWN_SEEDS: u64 = 1_000_000;

@@ -14,7 +14,7 @@ mod variants;
 
 use std::collections::BTreeSet;
 
-use kdrill::app::rehearse::attempts;
+use kdrill::app::attempts;
 use kdrill::os::home::State;
 use kdrill::tui::state::settings::{Settings, file};
 use serde_json::Value;

@@ -3,8 +3,8 @@
 use clap::Args;
 
 use crate::app::refuse;
-use crate::app::screenshot::raster::Scale;
 use crate::os::Exit;
+use crate::recording::screenshot::raster::Scale;
 
 /// The maximum number of columns or rows in a screenshot.
 const CELLS_MAX: u16 = 1_000;

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use super::RecordArgs;
 use crate::app::placement::{begin, open_rehearsal, own_cluster, replay_command};
-use crate::app::recording::journal::Journal;
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::{Exit, print_error};
+use crate::recording::journal::Journal;
 use crate::rehearsal::Mode;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, Moment};

@@ -12,7 +12,7 @@ use super::report::Report;
 use super::results::MEASURES;
 use super::runner::Runner;
 use super::search::SearchState;
-use crate::app::screenshot::{Background, svg};
+use crate::recording::screenshot::{Background, svg};
 use crate::scenario::Scenario;
 use crate::text::number;
 use crate::text::strings::escaped;

@@ -3,7 +3,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
-use kdrill::app::rehearse::begin;
+use kdrill::app::placement::begin;
 use kdrill::session::Session;
 use serde_json::{Value, json};
 

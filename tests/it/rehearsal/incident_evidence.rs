@@ -1,7 +1,7 @@
 //! Tests that library incidents with the same first alert can be told apart by logs, metrics and
 //! tools, and that they accept safe fixes other than their solution.
 
-use kdrill::app::rehearse::open_rehearsal;
+use kdrill::app::placement::open_rehearsal;
 use kdrill::scenario::Source;
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;

@@ -7,7 +7,7 @@ mod goals;
 mod grading;
 mod playbooks;
 
-use kdrill::app::rehearse::{begin, open_rehearsal};
+use kdrill::app::placement::{begin, open_rehearsal};
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::playbook::Secrecy;
 use kdrill::rehearsal::{Mode, script};

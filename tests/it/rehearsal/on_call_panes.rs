@@ -6,7 +6,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use crossterm::event::KeyCode;
-use kdrill::app::rehearse::begin;
+use kdrill::app::placement::begin;
 use kdrill::report::serve::Exporter;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;

@@ -4,7 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use crossterm::event::KeyCode;
-use kdrill::app::rehearse::begin;
+use kdrill::app::placement::begin;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};
 use kdrill::rehearsal::{Mode, Verdict};

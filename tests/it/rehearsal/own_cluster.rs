@@ -6,7 +6,7 @@ mod mapping;
 
 use std::collections::BTreeSet;
 
-use kdrill::app::rehearse::own_cluster;
+use kdrill::app::placement::own_cluster;
 use kdrill::rehearsal::Verdict;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::scenario::{Scenario, Source};

@@ -8,7 +8,7 @@ use crate::support::{messages, run_to, seconds, written};
 
 use std::time::Duration;
 
-use kdrill::app::rehearse::open_rehearsal;
+use kdrill::app::placement::open_rehearsal;
 use kdrill::rehearsal::{AlertState, Loss, Verdict, script};
 use kdrill::scenario::{Overrides, Paint, Source, open};
 use kdrill::session::{Memory, Session};

@@ -5,7 +5,7 @@
 
 use clap::FromArgMatches;
 use crossterm::event::KeyCode;
-use kdrill::cli::ChecklistOptions;
+use kdrill::app::runbook::ChecklistOptions;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
 use serde_json::Value;

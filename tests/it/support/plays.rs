@@ -3,7 +3,7 @@
 
 use std::sync::{Mutex, OnceLock};
 
-use kdrill::app::rehearse::open_rehearsal;
+use kdrill::app::placement::open_rehearsal;
 use kdrill::rehearsal::Mode;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::{self, ScriptLine};

@@ -1,6 +1,6 @@
 //! Tests alert rules under every metric naming profile, and with a team's own names and labels.
 
-use kdrill::app::rehearse::{open_rehearsal, own_cluster};
+use kdrill::app::placement::{open_rehearsal, own_cluster};
 use kdrill::rehearsal::{Mode, Verdict};
 use kdrill::scenario::{Scenario, Source};
 use kdrill::session::{Memory, Session};

@@ -1,7 +1,7 @@
 //! Tests the five incidents that page with `ProducerBufferFilling`: they start alike, the panes tell
 //! them apart, and each has its own fix.
 
-use kdrill::app::rehearse::begin;
+use kdrill::app::placement::begin;
 use kdrill::rehearsal::Mode;
 use kdrill::session::Session;
 

@@ -1,7 +1,7 @@
 //! Tests that every fix which an incident names wins, also in its variants, that a sound response
 //! is not penalized, and that the debrief's causal chain agrees with the timeline.
 
-use kdrill::app::rehearse::open_rehearsal;
+use kdrill::app::placement::open_rehearsal;
 use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::rehearsal::{Mode, Verdict};

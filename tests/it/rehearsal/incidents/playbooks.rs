@@ -1,6 +1,6 @@
 //! Tests that ordinary playbooks win, as scripts and as runbooks, and what a command costs.
 
-use kdrill::app::rehearse::begin;
+use kdrill::app::placement::begin;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};

@@ -3,8 +3,8 @@
 use ratatui::buffer::Buffer;
 
 use super::{Director, Style};
-use crate::app::recording::screen::Shown;
 use crate::os::interrupt::{self, Interrupted, Status};
+use crate::recording::screen::Shown;
 use crate::sim::time::SimTime;
 use crate::tui::cue::What;
 use crate::tui::keys::key::Key;
@@ -20,17 +20,17 @@ const KEYS_MAX: usize = 4;
 
 /// One frame of the recording.
 #[derive(Debug, Default)]
-pub(in crate::app::recording) struct Take {
-    pub(in crate::app::recording) marker: Option<String>,
+pub(in crate::recording) struct Take {
+    pub(in crate::recording) marker: Option<String>,
     /// The terminal output that draws the frame.
-    pub(in crate::app::recording) bytes: String,
-    pub(in crate::app::recording) is_last: bool,
+    pub(in crate::recording) bytes: String,
+    pub(in crate::recording) is_last: bool,
 }
 
 /// The label in the bottom right corner: the last keys, or that time is fast-forwarded.
 #[derive(Default)]
-pub(in crate::app::recording) struct Badge {
-    pub(in crate::app::recording) shows_keys: bool,
+pub(in crate::recording) struct Badge {
+    pub(in crate::recording) shows_keys: bool,
     words: Vec<String>,
     /// The recording time of its last frame.
     until_micros: u64,
@@ -77,7 +77,7 @@ impl Badge {
 impl Director {
     /// Passes each frame to `write`, with its time in microseconds. The first frame with data
     /// also stands for those before it, for up to a second.
-    pub(in crate::app::recording) fn each_frame(
+    pub(in crate::recording) fn each_frame(
         &mut self,
         fps: u32,
         mut write: impl FnMut(u64, &Take, &Shown),

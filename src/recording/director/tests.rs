@@ -7,7 +7,7 @@ use std::path::Path;
 
 use super::frames::Take;
 use super::*;
-use crate::app::recording::{Script, journal};
+use crate::recording::{Script, journal};
 use crate::scenario::{Overrides, select};
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::{Settings, Switch};
@@ -15,13 +15,13 @@ use crate::tui::state::settings::{Settings, Switch};
 const SIZE: (u16, u16) = (100, 30);
 const INCIDENT: &str = "tests/fixtures/incidents/slow-acks.toml";
 
-fn request(script: &str) -> Request {
-    Request {
+fn spec(script: &str) -> RecordingSpec {
+    RecordingSpec {
         fps: 5,
         speed: Speed::Power(2),
         from: SimSpan::from_seconds(8),
         to: Some(SimSpan::from_seconds(16)),
-        ..Request::new(SIZE, Settings::default(), Script::parse(script).unwrap())
+        ..RecordingSpec::new(SIZE, Settings::default(), Script::parse(script).unwrap())
     }
 }
 
@@ -37,13 +37,13 @@ fn open(name: impl AsRef<Path>) -> Scenario {
     narrated(name, "[]")
 }
 
-fn director(request: &Request) -> Director {
-    director_of(open("dead-leader"), Journal::new(), request)
+fn director(spec: &RecordingSpec) -> Director {
+    director_of(open("dead-leader"), Journal::new(), spec)
 }
 
-fn director_of(scenario: Scenario, journal: Journal, request: &Request) -> Director {
+fn director_of(scenario: Scenario, journal: Journal, spec: &RecordingSpec) -> Director {
     let session = Session::open(scenario, crate::session::Memory::Snapshots);
-    Director::new(session, journal, request, &AtomicBool::new(false))
+    Director::new(session, journal, spec, &AtomicBool::new(false))
 }
 
 impl Director {
@@ -65,8 +65,8 @@ fn takes(director: &mut Director) -> Vec<Take> {
     panic!("the recording does not end");
 }
 
-fn markers(scenario: Scenario, request: &Request) -> Vec<String> {
-    let takes = takes(&mut director_of(scenario, Journal::new(), request));
+fn markers(scenario: Scenario, spec: &RecordingSpec) -> Vec<String> {
+    let takes = takes(&mut director_of(scenario, Journal::new(), spec));
     takes.into_iter().filter_map(|take| take.marker).collect()
 }
 
@@ -81,8 +81,8 @@ fn color(color: Color) -> vt100::Color {
 fn recorded_output_reproduces_every_drawn_frame_in_a_terminal() {
     let script = "at 9s press e\nwait 1s\npress e Tab ?\nwait 1s\npress Esc\n\
                       type \":broker kill 3\"\npress Enter";
-    let request = request(script);
-    let mut director = director(&request);
+    let spec = spec(script);
+    let mut director = director(&spec);
     let mut terminal = vt100::Parser::new(SIZE.1, SIZE.0, 0);
     for frame in 0..200 {
         let take = director.shoot(frame * 200_000);
@@ -114,20 +114,20 @@ fn recorded_output_reproduces_every_drawn_frame_in_a_terminal() {
 
 #[test]
 fn a_broker_kill_becomes_a_marker() {
-    let markers = markers(open("dead-leader"), &request(""));
+    let markers = markers(open("dead-leader"), &spec(""));
     assert_eq!(markers, ["broker 1 killed"]);
 }
 
 #[test]
 fn a_caption_is_a_marker() {
     let scenario = narrated("dead-leader", "[{say='Earlier'}, {say='Now', at='9s'}]");
-    assert_eq!(markers(scenario, &request("")), ["Earlier", "Now"]);
+    assert_eq!(markers(scenario, &spec("")), ["Earlier", "Now"]);
 }
 
 #[test]
 fn recording_the_same_script_twice_gives_identical_output() {
     let shoot = || {
-        let takes = takes(&mut director(&request(
+        let takes = takes(&mut director(&spec(
             "at 10s press space\nwait 1s\npress space",
         )));
         takes.into_iter().map(|take| take.bytes).collect::<Vec<_>>()
@@ -137,7 +137,7 @@ fn recording_the_same_script_twice_gives_identical_output() {
 
 #[test]
 fn a_script_waiting_for_an_unreached_time_is_reported_as_unfinished() {
-    let mut director = director(&request("at 10s press space\nat 12s press space"));
+    let mut director = director(&spec("at 10s press space\nat 12s press space"));
     let last = takes(&mut director).pop().unwrap();
     assert!(last.is_last);
     let left = director.left_over().unwrap();
@@ -159,7 +159,7 @@ fn screens(director: &mut Director) -> Vec<String> {
 
 #[test]
 fn a_script_acts_at_its_exact_time_and_the_recording_ends_on_schedule() {
-    let mut director = director(&request(
+    let mut director = director(&spec(
         "at 9.123s press space\ntype \":broker kill 3\"\npress Enter space",
     ));
     takes(&mut director);
@@ -169,16 +169,16 @@ fn a_script_acts_at_its_exact_time_and_the_recording_ends_on_schedule() {
 
 #[test]
 fn the_question_and_steps_become_markers_but_a_hidden_cause_does_not() {
-    let request = Request {
+    let spec = RecordingSpec {
         to: Some(SimSpan::from_seconds(27)),
-        ..request("")
+        ..spec("")
     };
     let step = "OrdersWait fires. Find the broker that everybody waits for.";
-    let markers = markers(open(INCIDENT), &request);
+    let markers = markers(open(INCIDENT), &spec);
     assert!(markers[0].ends_with("What is to be done?"), "{markers:?}");
     assert_eq!(markers[1..], [step]);
     assert!(
-        screens(&mut director_of(open(INCIDENT), Journal::new(), &request))
+        screens(&mut director_of(open(INCIDENT), Journal::new(), &spec))
             .pop()
             .unwrap()
             .contains(step)
@@ -187,15 +187,15 @@ fn the_question_and_steps_become_markers_but_a_hidden_cause_does_not() {
 
 #[test]
 fn a_say_line_shows_its_caption_at_its_time() {
-    let screens = screens(&mut director(&request("at 9s say \"Watch `broker 1`.\"")));
+    let screens = screens(&mut director(&spec("at 9s say \"Watch `broker 1`.\"")));
     assert!(!screens[0].contains("Watch") && screens[3].contains("Watch broker 1."));
 }
 
 #[test]
 fn presenter_mode_pauses_two_seconds_at_a_marker_and_resumes() {
-    let mut request = request("");
-    request.settings.presenter = Switch::On;
-    let screens = screens(&mut director(&request));
+    let mut spec = spec("");
+    spec.settings.presenter = Switch::On;
+    let screens = screens(&mut director(&spec));
     assert_eq!(
         screens
             .iter()
@@ -209,14 +209,14 @@ fn presenter_mode_pauses_two_seconds_at_a_marker_and_resumes() {
 #[test]
 fn a_replayed_journal_is_typed_on_screen_and_reproduces_the_saved_run() {
     let folder = tempfile::tempdir().unwrap();
-    let mut live = director(&request(
+    let mut live = director(&spec(
         "at 9s press space\ntype \":rate trips 77\"\npress Enter\ntype \":producer clone \
          trips\"\npress Enter space",
     ));
     takes(&mut live);
     let saved = live.run.session.save(Some(&folder.path().join("saved")));
     let (scenario, journal) = journal::split(open(saved.unwrap()), &open("dead-leader")).unwrap();
-    let mut again = director_of(scenario, journal, &request(""));
+    let mut again = director_of(scenario, journal, &spec(""));
     assert!(
         screens(&mut again)
             .iter()
@@ -233,12 +233,12 @@ fn the_journal_of_another_scenario_is_refused() {
 
 #[test]
 fn a_recording_shows_the_debrief_and_continues_to_its_end_time() {
-    let request = Request {
+    let spec = RecordingSpec {
         from: SimSpan::from_seconds(108),
         to: Some(SimSpan::from_seconds(113)),
-        ..request("")
+        ..spec("")
     };
-    let screens = screens(&mut director_of(open(INCIDENT), Journal::new(), &request));
+    let screens = screens(&mut director_of(open(INCIDENT), Journal::new(), &spec));
     assert!(screens.iter().any(|screen| screen.contains("Debrief")));
     assert!(screens.last().unwrap().contains("113.000s"));
 }

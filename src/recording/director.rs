@@ -19,9 +19,9 @@ use ratatui::layout::Rect;
 use super::auto;
 use super::fix::Wanted;
 use super::journal::Journal;
-use super::request::Request;
 use super::screen::Shown;
 use super::script::Action;
+use super::spec::RecordingSpec;
 use crate::command::prompt::table::Line;
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
@@ -127,40 +127,40 @@ impl Director {
     pub(super) fn new(
         mut session: Session,
         mut journal: Journal,
-        request: &Request,
+        spec: &RecordingSpec,
         interrupted: &AtomicBool,
     ) -> Self {
-        request.script.teach(session.secrets());
+        spec.script.teach(session.secrets());
         let mut run = Run::new(
             session,
-            request.settings.clone(),
-            request.speed,
+            spec.settings.clone(),
+            spec.speed,
             Origin::CommandLine,
         );
         run.patience = Patience::Whole;
         // This script has no header, so it cannot ask for `direct-controls`.
-        if request.script.actions().next().is_some() {
+        if spec.script.actions().next().is_some() {
             run.send(FrontEndMsg::UseIndirectControls);
         }
-        let unseen = journal.partition_point(|(at, _)| *at < SimTime::ZERO + request.from);
+        let unseen = journal.partition_point(|(at, _)| *at < SimTime::ZERO + spec.from);
         for (at, line) in journal.drain(..unseen) {
             run.go_showing_progress(at, interrupted);
             let _nobody_reads = run.session.command(&line);
         }
-        run.go_showing_progress(SimTime::ZERO + request.from, interrupted);
+        run.go_showing_progress(SimTime::ZERO + spec.from, interrupted);
         let narrates = !run.session.playbook().steps.is_empty();
         if narrates
-            || request
+            || spec
                 .script
                 .actions()
                 .any(|action| matches!(action, Action::Say(_)))
         {
             run.send(FrontEndMsg::Caption(String::new()));
         }
-        Self::of(run, journal, request)
+        Self::of(run, journal, spec)
     }
 
-    fn of(run: Run, journal: Journal, request: &Request) -> Self {
+    fn of(run: Run, journal: Journal, spec: &RecordingSpec) -> Self {
         let end = run.session.end();
         let mut news = News::default();
         news.take(&run.scene());
@@ -177,22 +177,22 @@ impl Director {
             eventful_micros: 0,
             interruption: None,
             flaw: None,
-            area: Rect::new(0, 0, request.size.0, request.size.1),
+            area: Rect::new(0, 0, spec.size.0, spec.size.1),
             shown: Shown::default(),
             script: Track {
-                actions: request.script.actions().cloned().collect(),
+                actions: spec.script.actions().cloned().collect(),
                 waits_since_micros: None,
             },
             aside: Track::default(),
             before_micros: 0,
-            to: request.to.map_or(end, |it| SimTime::ZERO + it).min(end),
+            to: spec.to.map_or(end, |it| SimTime::ZERO + it).min(end),
             has_left: false,
             style: Style::Scripted,
-            scripted: request
+            scripted: spec
                 .script
                 .actions()
                 .next()
-                .filter(|_| request.to.is_none())
+                .filter(|_| spec.to.is_none())
                 .map(|_| Reached {
                     micros: 0,
                     time: SimTime::ZERO,
@@ -201,9 +201,13 @@ impl Director {
     }
 
     /// Replaces the script with one that is paced by a dry run.
-    pub(super) fn automate(&mut self, request: &Request, fix: Option<&Wanted>) -> Result<(), Exit> {
+    pub(super) fn automate(
+        &mut self,
+        spec: &RecordingSpec,
+        fix: Option<&Wanted>,
+    ) -> Result<(), Exit> {
         self.run.horizon = self.to;
-        let plan = auto::plan(&mut self.run, request, fix)?;
+        let plan = auto::plan(&mut self.run, spec, fix)?;
         self.script.actions = plan.actions.into();
         self.second_run = plan.second_run.map(Box::new);
         self.to = plan.end;

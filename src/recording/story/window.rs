@@ -7,7 +7,7 @@ use crate::tui::state::zoom::TimeWindow;
 
 /// The time axis of a demo of finished runs. It leaves out a healthy start or end that would take
 /// up most of it.
-pub(in crate::app::recording) fn of(first: &Session, second: Option<&Session>) -> TimeWindow {
+pub(in crate::recording) fn of(first: &Session, second: Option<&Session>) -> TimeWindow {
     let mut times = Vec::new();
     for session in std::iter::once(first).chain(second) {
         let triggers = session.triggers().into_iter();

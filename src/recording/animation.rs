@@ -7,12 +7,12 @@ use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use super::request::TAIL_MICROS;
-use crate::app::screenshot::Background;
-use crate::app::screenshot::ansi::Look;
-use crate::app::screenshot::raster::{self, Scale};
+use super::spec::TAIL_MICROS;
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted, Status};
+use crate::recording::screenshot::Background;
+use crate::recording::screenshot::ansi::Look;
+use crate::recording::screenshot::raster::{self, Scale};
 use crate::sim::time::SimTime;
 
 /// The size budget for up to [`BUDGET_SECONDS`] and [`BUDGET_CELLS`]. It grows in proportion
@@ -209,7 +209,7 @@ fn palette_index(palette: &mut Vec<[u8; 3]>, color: [u8; 3]) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::app::screenshot::raster::{HEIGHT, WIDTH};
+    use crate::recording::screenshot::raster::{HEIGHT, WIDTH};
 
     /// The last image of an animation in RGBA, and the delay of each frame.
     fn play(texts: &[&str], stride: usize) -> (Vec<Vec<u8>>, Vec<u16>) {

@@ -309,7 +309,7 @@ pub(super) fn result(scene: &Scene<'_>, story: &Story, has_change: bool) -> Stri
 
 /// What a change gains, as the end of a sentence, and then what remains. `is_gain` is whether its
 /// aim improved.
-pub(in crate::app::recording) fn with_change(
+pub(in crate::recording) fn with_change(
     [earlier, scene]: &[Scene<'_>; 2],
     is_gain: bool,
 ) -> String {

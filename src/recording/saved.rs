@@ -4,10 +4,10 @@
 use std::path::Path;
 
 use super::director::Director;
-use super::request::{Encoding, Request};
+use super::spec::{Encoding, RecordingSpec};
 use super::{Script, transcribe};
-use crate::app::screenshot::raster::Scale;
 use crate::os::output::{Destination, has_extension, unused_names};
+use crate::recording::screenshot::raster::Scale;
 use crate::scenario::Scenario;
 use crate::text::strings::escaped;
 use crate::tui::frontend::input_log::InputLog;
@@ -55,15 +55,15 @@ pub(crate) fn save(
     *first.session.secrets() = secrets;
     first.share_secrets();
     let script = Script::parse(&script).map_err(|it| it.to_string())?;
-    let mut request = Request::new(size, run.model.settings.clone(), script);
+    let mut spec = RecordingSpec::new(size, run.model.settings.clone(), script);
     if has_extension(&file, "gif") {
-        request.encoding = Encoding::Gif {
+        spec.encoding = Encoding::Gif {
             scale: Scale::default(),
             keeps_fps: false,
         };
     }
-    let mut director = Director::of_session(first, log.loads.clone(), &request);
-    let Ok(bytes) = super::render(&mut director, &request) else {
+    let mut director = Director::of_session(first, log.loads.clone(), &spec);
+    let Ok(bytes) = super::render(&mut director, &spec) else {
         return Ok("interrupted; nothing was saved".to_owned());
     };
     destination

@@ -5,8 +5,8 @@
 //! in `f64` are seconds of the recording.
 
 use super::fix::{Change, Wanted};
-use super::request::Request;
 use super::script::Action;
+use super::spec::RecordingSpec;
 use super::story::{self, Story};
 use super::storyboard::{Stop, Storyboard};
 use crate::insight::comparison::Measure;
@@ -63,13 +63,17 @@ struct Closing {
 }
 
 /// Plans the demo from the run's current time to its horizon, and prepares the dashboard for it.
-pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Result<Plan, Exit> {
+pub(super) fn plan(
+    run: &mut Run,
+    spec: &RecordingSpec,
+    fix: Option<&Wanted>,
+) -> Result<Plan, Exit> {
     let refuse = |problem: String| {
         print_error(&problem);
         Exit::Usage
     };
     let named = fix.map(|it| it.named(run)).transpose().map_err(refuse)?;
-    let is_whole = request.from == SimSpan::ZERO && request.to.is_none();
+    let is_whole = spec.from == SimSpan::ZERO && spec.to.is_none();
     let from = run.session.now();
     run.go_to_data();
 
@@ -107,7 +111,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let told = story.map(|it| it.captions(&run.model, &first, from, length));
     let scene = Scene::new(&run.model, &first);
     let told = told.transpose()?.unwrap_or_default();
-    let mut board = Storyboard::of(&scene, from, told, request.fps);
+    let mut board = Storyboard::of(&scene, from, told, spec.fps);
     for stop in &mut board.stops {
         stop.at = stop.at.max(start);
     }
@@ -117,7 +121,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let mut demo = Demo::of_one_run(window, needs_markers);
     let (second_run, ending) = match second {
         Some((second, Closing { caption, effects })) => {
-            demo.caption_lines = 1 + caption::demo_lines_of(&caption, request.size.0);
+            demo.caption_lines = 1 + caption::demo_lines_of(&caption, spec.size.0);
             demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
             let ending = second.script(&board, start, caption, effects);
             (Some(second.compare(first, run, &mut demo)), ending)
@@ -128,7 +132,7 @@ pub(super) fn plan(run: &mut Run, request: &Request, fix: Option<&Wanted>) -> Re
     let actions = script(&board, ending);
     demo.caption_lines = demo
         .caption_lines
-        .max(longest_caption(&actions, request.size.0));
+        .max(longest_caption(&actions, spec.size.0));
     run.send(FrontEndMsg::Demo(Box::new(demo)));
     Ok(Plan {
         actions,

@@ -9,7 +9,7 @@ use std::fmt::Write;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::layout::Position;
 
-use crate::app::screenshot::ansi::Look;
+use crate::recording::screenshot::ansi::Look;
 
 /// Hides the cursor and clears the screen.
 const CLEAR: &str = "\x1b[0m\x1b[?25l\x1b[2J";

@@ -8,7 +8,7 @@ use std::fmt::Write;
 
 use serde_json::json;
 
-use crate::app::screenshot::Background;
+use crate::recording::screenshot::Background;
 
 /// A version of the asciicast format. Event times count from the start in 2, and from the previous
 /// event in 3.

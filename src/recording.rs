@@ -12,28 +12,29 @@ mod director;
 pub(crate) mod fix;
 mod header;
 pub(crate) mod journal;
-pub(crate) mod request;
 pub(crate) mod saved;
 mod screen;
+pub(crate) mod screenshot;
 mod script;
+pub(crate) mod spec;
 mod story;
 mod storyboard;
 mod transcribe;
 
 use std::sync::atomic::AtomicBool;
 
-use super::screenshot::Background;
-use super::screenshot::raster::Scale;
 use crate::os::Exit;
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::result_note::ResultNote;
 use crate::session::Session;
+use screenshot::Background;
+use screenshot::raster::Scale;
 
 use animation::Animation;
 use cast::Cast;
 use director::Director;
 use journal::Journal;
-use request::{Direction, Encoding, Request, TAIL_MICROS};
+use spec::{Direction, Encoding, RecordingSpec, TAIL_MICROS};
 
 pub(crate) use cast::Asciicast;
 
@@ -54,24 +55,24 @@ impl Recording {
     pub(crate) fn of(
         mut session: Session,
         journal: Journal,
-        request: &Request,
+        spec: &RecordingSpec,
         interrupted: &AtomicBool,
     ) -> Result<Self, Exit> {
-        let mut director = match (&request.direction, &request.script.header) {
-            (Direction::OnCall, _) => Director::on_call(session, journal, request),
+        let mut director = match (&spec.direction, &spec.script.header) {
+            (Direction::OnCall, _) => Director::on_call(session, journal, spec),
             (_, Some(header)) => {
-                request.script.teach(session.secrets());
-                let run = header.open(session, &request.settings, request.speed, interrupted);
-                Director::of_session(run, Vec::new(), request)
+                spec.script.teach(session.secrets());
+                let run = header.open(session, &spec.settings, spec.speed, interrupted);
+                Director::of_session(run, Vec::new(), spec)
             }
-            (_, None) => Director::new(session, journal, request, interrupted),
+            (_, None) => Director::new(session, journal, spec, interrupted),
         };
-        if let Direction::Auto(fix) = &request.direction {
-            director.automate(request, fix.as_ref())?;
+        if let Direction::Auto(fix) = &spec.direction {
+            director.automate(spec, fix.as_ref())?;
         }
-        director.badge.shows_keys = request.shows_keys;
+        director.badge.shows_keys = spec.shows_keys;
         Ok(Self {
-            bytes: render(&mut director, request)?,
+            bytes: render(&mut director, spec)?,
             note: director.note(),
             result: director.result(),
         })
@@ -79,27 +80,22 @@ impl Recording {
 }
 
 /// The contents of the file.
-fn render(director: &mut Director, request: &Request) -> Result<Vec<u8>, Interrupted> {
-    match request.encoding {
-        Encoding::Cast(format) => render_cast(director, request, format),
-        Encoding::Gif { scale, keeps_fps } => render_gif(director, request, scale, keeps_fps),
+fn render(director: &mut Director, spec: &RecordingSpec) -> Result<Vec<u8>, Interrupted> {
+    match spec.encoding {
+        Encoding::Cast(format) => render_cast(director, spec, format),
+        Encoding::Gif { scale, keeps_fps } => render_gif(director, spec, scale, keeps_fps),
     }
 }
 
 fn render_gif(
     director: &mut Director,
-    request: &Request,
+    spec: &RecordingSpec,
     scale: Scale,
     keeps_fps: bool,
 ) -> Result<Vec<u8>, Interrupted> {
-    let background = Background::wanted_by(request.settings.theme);
-    let mut animation = Animation::new(
-        request.size,
-        request.fps,
-        background.unwrap_or_default(),
-        scale,
-    );
-    director.each_frame(request.fps, |_, _, shown| {
+    let background = Background::wanted_by(spec.settings.theme);
+    let mut animation = Animation::new(spec.size, spec.fps, background.unwrap_or_default(), scale);
+    director.each_frame(spec.fps, |_, _, shown| {
         if let Some((frame, cursor)) = shown.frame() {
             animation.push(frame, cursor);
         }
@@ -109,12 +105,12 @@ fn render_gif(
 
 fn render_cast(
     director: &mut Director,
-    request: &Request,
+    spec: &RecordingSpec,
     format: Asciicast,
 ) -> Result<Vec<u8>, Interrupted> {
-    let background = Background::wanted_by(request.settings.theme);
-    let mut cast = Cast::new(format, request.size, &director.scenario.title, background);
-    director.each_frame(request.fps, |at_micros, take, _| {
+    let background = Background::wanted_by(spec.settings.theme);
+    let mut cast = Cast::new(format, spec.size, &director.scenario.title, background);
+    director.each_frame(spec.fps, |at_micros, take, _| {
         cast.output(at_micros, &take.bytes);
         // A player that pauses at the marker has drawn its frame.
         if let Some(marker) = &take.marker {
@@ -122,8 +118,8 @@ fn render_cast(
         }
         if take.is_last {
             // Restores the player's cursor, in place of the footer. A demo has its caption there.
-            let (columns, rows) = request.size;
-            let leave = if matches!(request.direction, Direction::Auto(_)) {
+            let (columns, rows) = spec.size;
+            let leave = if matches!(spec.direction, Direction::Auto(_)) {
                 format!("\x1b[{rows};{columns}H\x1b[?25h")
             } else {
                 format!("\x1b[{rows};1H\x1b[K\x1b[?25h")

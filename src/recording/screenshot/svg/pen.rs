@@ -4,8 +4,8 @@
 use std::fmt::Write;
 
 use super::{CELL_HEIGHT, CELL_WIDTH, Ink};
-use crate::app::screenshot::glyph::{Arms, Axis, End, Quad, Shape, Side, Weight};
 use crate::compact::SortedMap;
+use crate::recording::screenshot::glyph::{Arms, Axis, End, Quad, Shape, Side, Weight};
 
 /// Line widths, in tenths of a pixel.
 const LIGHT: u32 = 11;

@@ -5,10 +5,10 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use super::{Director, Style};
-use crate::app::recording::header::Header;
-use crate::app::recording::journal::Journal;
-use crate::app::recording::request::{FPS, Request};
-use crate::app::recording::script::Action;
+use crate::recording::header::Header;
+use crate::recording::journal::Journal;
+use crate::recording::script::Action;
+use crate::recording::spec::{FPS, RecordingSpec};
 use crate::scenario::Scenario;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::run::{Patience, Run};
@@ -25,13 +25,13 @@ const FRAMES_AT_MAX_SPEED: u64 = 45;
 
 impl Director {
     /// `loads` are the scenarios that the session's restarts loaded, if they are known.
-    pub(in crate::app::recording) fn of_session(
+    pub(in crate::recording) fn of_session(
         mut run: Run,
         loads: Vec<Result<Scenario, String>>,
-        request: &Request,
+        spec: &RecordingSpec,
     ) -> Self {
         run.patience = Patience::Whole;
-        if !request
+        if !spec
             .script
             .header
             .as_ref()
@@ -41,10 +41,10 @@ impl Director {
         }
         Self {
             style: Style::Session,
-            to: SimTime::limit(request.to),
+            to: SimTime::limit(spec.to),
             scripted: None,
             loads: RefCell::new(loads.into()),
-            ..Self::of(run, Journal::new(), request)
+            ..Self::of(run, Journal::new(), spec)
         }
     }
 

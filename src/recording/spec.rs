@@ -3,7 +3,7 @@
 use super::cast::Asciicast;
 use super::fix::Wanted;
 use super::script::Script;
-use crate::app::screenshot::raster::Scale;
+use crate::recording::screenshot::raster::Scale;
 use crate::sim::time::SimSpan;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::settings::Settings;
@@ -15,7 +15,7 @@ pub(super) const TAIL_MICROS: u64 = 2_000_000;
 
 /// What the frames of a recording show, and how they are stored.
 #[derive(Clone, Debug)]
-pub(crate) struct Request {
+pub(crate) struct RecordingSpec {
     /// The terminal size in columns and rows.
     pub(crate) size: (u16, u16),
     /// Frames per second, 5 to 60.
@@ -58,7 +58,7 @@ pub(crate) enum Encoding {
     },
 }
 
-impl Request {
+impl RecordingSpec {
     /// An asciicast of `script` over the whole run, in real time.
     pub(crate) fn new(size: (u16, u16), settings: Settings, script: Script) -> Self {
         Self {

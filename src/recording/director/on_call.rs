@@ -2,8 +2,8 @@
 //! the debrief.
 
 use super::{Action, BEFORE_ENTER, Director, READING, Style};
-use crate::app::recording::journal::Journal;
-use crate::app::recording::request::Request;
+use crate::recording::journal::Journal;
+use crate::recording::spec::RecordingSpec;
 use crate::rehearsal::Verdict;
 use crate::rehearsal::result_note::ResultNote;
 use crate::secrets::Syntax;
@@ -24,10 +24,10 @@ const TYPED_BYTES_MAX: usize = 100;
 
 impl Director {
     /// `session` is at its first page, and `journal` has the lines of the attempt.
-    pub(in crate::app::recording) fn on_call(
+    pub(in crate::recording) fn on_call(
         mut session: Session,
         journal: Journal,
-        request: &Request,
+        spec: &RecordingSpec,
     ) -> Self {
         for (_, line) in &journal {
             // Beyond the limit on secrets, the prompt refuses the line and masks those it
@@ -35,17 +35,12 @@ impl Director {
             let _is_known = session.secrets().learn(line, Syntax::Command);
         }
         let speed = Speed::nearest(IDLE_SPEED);
-        let mut run = Run::new(
-            session,
-            request.settings.clone(),
-            speed,
-            Origin::CommandLine,
-        )
-        .briefed();
+        let mut run =
+            Run::new(session, spec.settings.clone(), speed, Origin::CommandLine).briefed();
         run.open_console();
         run.send(FrontEndMsg::UseIndirectControls);
         run.patience = Patience::Whole;
-        let mut director = Self::of(run, journal, request);
+        let mut director = Self::of(run, journal, spec);
         director.style = Style::Attempt;
         director
             .aside
@@ -55,7 +50,7 @@ impl Director {
     }
 
     /// The result in the debrief, once that is shown.
-    pub(in crate::app::recording) fn result(&self) -> Option<ResultNote> {
+    pub(in crate::recording) fn result(&self) -> Option<ResultNote> {
         let review = self.run.model.rehearsal.debrief.as_ref();
         review.map(ResultNote::of)
     }
