@@ -252,7 +252,7 @@ fn speed(text: &str) -> Result<f64, &'static str> {
 mod tests {
     use super::*;
     use crate::app::options::parse;
-    use crate::recording::request::FPS;
+    use crate::recording::spec::FPS;
 
     #[test]
     fn record_rejects_max_speed_and_zero_fps() {

@@ -20,6 +20,7 @@ use super::draw::record::Record;
 use super::options::address;
 use super::options::monitor::MonitorOptions;
 use super::options::screen::ScreenOptions;
+use super::placement::ClusterOptions;
 use super::placement::setting::{Arranged, Detail, Setting, Twists};
 use super::placement::{begin_from, open_rehearsal, own_cluster, replay_command};
 use super::runbook::{ChecklistOptions, Maintenance};

@@ -274,7 +274,6 @@ impl<'w> World<'w> {
             round_trip: SimSpan::ZERO,
             adds_acls: false,
             producers: Vec::new(),
-            services: Focus::exact(Vec::new()),
             groups: Vec::new(),
             source_loads: Vec::new(),
             entries_left: LOAD_ENTRIES_MAX,

@@ -132,9 +132,11 @@ impl Cluster {
 }
 
 fn new_brokers(config: &Config, image: &Arc<Image>) -> Vec<Broker> {
-    let brokers = (0..).map(BrokerIndex).zip(&config.brokers);
-    let new = |(index, config)| Broker::new(config, image.clone());
-    brokers.map(new).collect()
+    config
+        .brokers
+        .iter()
+        .map(|it| Broker::new(it, image.clone()))
+        .collect()
 }
 
 /// Schedules the transaction scans, heap check and log cleaner, each only if it is needed.
