@@ -1,5 +1,5 @@
-//! Renders the dashboard without a terminal: a run as an asciinema recording or a GIF, and one frame
-//! as a screenshot.
+//! Renders the dashboard without a terminal: a run as an asciinema recording or a GIF, and one
+//! frame as a screenshot.
 //!
 //! Invariants: frames come from simulated time and a fixed frame rate, so that the same input
 //! gives the same bytes on every machine; only cells that changed are written, except at a

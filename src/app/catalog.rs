@@ -58,7 +58,7 @@ impl ShowArgs {
             Ok(text) => print(text),
             Err(_) if select::is_message(&self.name) => refuse(
                 "error: unknown built-in scenario\n\n\
-             to explain an error message, run `kdrill explain 'MESSAGE'`",
+                 to explain an error message, run `kdrill explain 'MESSAGE'`",
             ),
             Err(missing) => {
                 let hint = match missing.nearest {

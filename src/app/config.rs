@@ -39,7 +39,7 @@ impl ConfigArgs {
             home::config_file().ok_or_else(|| {
                 refuse(
                     "error: cannot locate the configuration directory\n\n\
-                 set HOME or XDG_CONFIG_HOME",
+                     set HOME or XDG_CONFIG_HOME",
                 )
             })
         };
@@ -58,7 +58,7 @@ impl ConfigArgs {
                 if path.symlink_metadata().is_ok() {
                     return Err(refuse(format!(
                         "error: {name} already exists\n\n\
-                     `kdrill config defaults` prints the default configuration"
+                         `kdrill config defaults` prints the default configuration"
                     )));
                 }
                 file::write(&path, &describe::template())

@@ -70,8 +70,8 @@ struct Meaning {
 }
 
 impl LintArgs {
-    /// Prints the risks to data and the settings that the client silently changes, explains the rest,
-    /// and ends with notes on how the file was read.
+    /// Prints the risks to data and the settings that the client silently changes, explains the
+    /// rest, and ends with notes on how the file was read.
     pub(crate) fn run(&self) -> Exit {
         if is_scenario(&self.file) && self.client.selection().section.is_none() {
             let file = escaped(&self.file.to_string_lossy());

@@ -62,16 +62,18 @@ struct Closing {
     effects: Vec<MeasuredChange>,
 }
 
+/// Prints why the requested fix cannot be played.
+fn refuse(problem: impl AsRef<str>) -> Exit {
+    print_error(problem.as_ref());
+    Exit::Usage
+}
+
 /// Plans the demo from the run's current time to its horizon, and prepares the dashboard for it.
 pub(super) fn plan(
     run: &mut Run,
     spec: &RecordingSpec,
     fix: Option<&Wanted>,
 ) -> Result<Plan, Exit> {
-    let refuse = |problem: String| {
-        print_error(&problem);
-        Exit::Usage
-    };
     let named = fix.map(|it| it.named(run)).transpose().map_err(refuse)?;
     let is_whole = spec.from == SimSpan::ZERO && spec.to.is_none();
     let from = run.session.now();

@@ -27,9 +27,9 @@ const PASSING_SCORE: u32 = 60;
 const IDLE_PAGE_MIN: SimTime = SimTime::from_seconds(500);
 
 impl Trial<'_> {
-    /// Stored scripts name the twist and victims of a numbered variant, and some of those were
-    /// chosen by a trial in which an idle connection gave the page. If one would, that trial decides
-    /// whether the game applies. The game keeps that page only if it fails the trial without it.
+    /// Stored scripts rely on the twist and victims of a numbered variant, some of which come from
+    /// a trial in which an idle connection gave the page. Where one would, that trial therefore
+    /// decides whether the game applies. The game keeps that page only if it fails without it.
     pub(super) fn verify_game(
         &self,
         incident: &Incident,
