@@ -40,6 +40,7 @@ pub mod cli;
 #[doc(hidden)]
 pub mod command;
 mod compact;
+mod experiment;
 mod explain;
 #[cfg(any(test, fuzzing))]
 #[doc(hidden)]

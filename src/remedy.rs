@@ -1,5 +1,5 @@
 //! The table of remedies. Reports, warnings, `explain`, `lint` and the fault suite take their
-//! advice from it, and `session::fix` fits a remedy to a scenario so that it can be replayed.
+//! advice from it, and `experiment::fix` fits a remedy to a scenario so that it can be replayed.
 
 pub(crate) mod repair;
 pub(crate) mod typical;

@@ -37,8 +37,8 @@ mod text;
 pub mod trace;
 mod warnings;
 
+use crate::experiment::replay::Budget;
 use crate::session::Session;
-use crate::session::replay::Budget;
 use backfill::Backfill;
 
 pub use model::{

@@ -16,9 +16,7 @@ pub(crate) mod assumptions;
 mod background;
 mod caveats;
 pub(crate) mod challenge;
-pub(crate) mod effects;
 pub(crate) mod faults;
-pub(crate) mod fix;
 mod focus;
 mod journal;
 pub(crate) mod key_moment;
@@ -34,19 +32,19 @@ mod prompt;
 mod query;
 mod rehearse;
 mod reload;
-pub(crate) mod replay;
 mod rewind;
 mod save;
 mod script;
 mod settling;
 mod shell;
-mod snapshot;
-mod spec;
+pub(crate) mod snapshot;
+pub(crate) mod spec;
 mod trial;
 pub(crate) mod undo;
 pub(crate) mod until;
 pub(crate) mod what_if;
 
+use std::any::Any;
 use std::sync::Arc;
 
 use crate::command::tools::{ToolOutput, output};
@@ -133,7 +131,8 @@ pub struct Session {
     trials: Option<Trials>,
     /// Set once `kdrill serve` listens for real clients.
     real_clients: Option<Box<RealClients>>,
-    lookahead: background::Slot<replay::lookahead::Lookahead>,
+    /// See [`Session::with_attached`].
+    attached: background::Slot<Box<dyn Any + Send>>,
     settling: settling::Settling,
     /// Reusable buffer for the engine's output.
     output: EventBatch,
@@ -146,7 +145,7 @@ impl Session {
     }
 
     /// Starts the run that `spec` describes. Every session begins here.
-    fn start(spec: RunSpec, memory: Memory) -> Self {
+    pub(crate) fn start(spec: RunSpec, memory: Memory) -> Self {
         let scenario = &spec.scenario;
         let mut simulation = Simulation::new(scenario.config.clone());
         for command in &spec.omitted {
@@ -184,7 +183,7 @@ impl Session {
             before: None,
             trials: None,
             real_clients: None,
-            lookahead: background::Slot::empty(),
+            attached: background::Slot::empty(),
             settling: background::Slot::empty(),
             output: EventBatch::default(),
             spec,

@@ -1,13 +1,13 @@
 //! Chooses the change that a demo's second run has, and words its captions.
 
 use super::story::outcome;
+use crate::experiment::effects::{MeasuredChange, Role};
+use crate::experiment::fix::Fix;
+use crate::experiment::replay::findings::Findings;
+use crate::experiment::replay::fixes::FixVerdict;
+use crate::experiment::replay::problem::TestedProblem;
 use crate::remedy::{Approach, Remedy};
 use crate::session::Session;
-use crate::session::effects::{MeasuredChange, Role};
-use crate::session::fix::Fix;
-use crate::session::replay::findings::Findings;
-use crate::session::replay::fixes::FixVerdict;
-use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
 use crate::tui::run::Run;
 use crate::tui::scene::Scene;

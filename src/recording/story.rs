@@ -14,6 +14,8 @@ pub(super) mod window;
 
 use super::storyboard::{STARTED, Stop};
 use crate::compact::Sort;
+use crate::experiment::replay::findings::{Findings, PROBLEMS_MAX};
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
@@ -21,8 +23,6 @@ use crate::insight::measurement::history::{History, Impact, Period, Track};
 use crate::os::interrupt::Interrupted;
 use crate::session::Session;
 use crate::session::key_moment::KeyMoment;
-use crate::session::replay::findings::{Findings, PROBLEMS_MAX};
-use crate::session::replay::problem::TestedProblem;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;

@@ -4,9 +4,9 @@
 use super::answer::{Answer, Section};
 use super::{Format, Report};
 use crate::compact::Sort;
+use crate::experiment::fix::Fix;
+use crate::experiment::replay::fixes::FixVerdict;
 use crate::session::Session;
-use crate::session::fix::Fix;
-use crate::session::replay::fixes::FixVerdict;
 use crate::text::strings::escaped;
 
 /// All texts are escaped.

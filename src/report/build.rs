@@ -14,12 +14,12 @@ use super::problems::Description;
 use super::served::RealClients;
 use super::summary::SummaryTable;
 use super::{Format, Warned, outlook};
+use crate::experiment::replay::Budget;
+use crate::experiment::replay::findings::Findings;
 use crate::insight::diagnosis::why;
 use crate::insight::measurement::accounts::thresholds::is_remarkable;
 use crate::insight::run_summary::RunSummary;
 use crate::session::assumptions::Assumptions;
-use crate::session::replay::Budget;
-use crate::session::replay::findings::Findings;
 
 use super::model::{
     ConsumerSummary, Expected, FORMAT, Happening, KeyOnPartition, KeysSummary, Latencies, Measured,

@@ -6,15 +6,15 @@ use serde_json::{Value, json};
 
 use super::{harms, outlook};
 use crate::compact::push_new;
+use crate::experiment::effects::{self, MeasuredChange, Role};
+use crate::experiment::fix::Fix;
+use crate::experiment::replay::fixes::{FixVerdict, Trial};
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::scenario::Source;
 use crate::scenario::document::Document;
 use crate::scenario::secrets::redact_override;
 use crate::session::Session;
-use crate::session::effects::{self, MeasuredChange, Role};
-use crate::session::fix::Fix;
-use crate::session::replay::fixes::{FixVerdict, Trial};
 use crate::sim::time::SimSpan;
 use crate::text::strings::{append, escaped};
 

@@ -9,10 +9,10 @@ use super::answer::Answer;
 use super::model::{FORMAT, Fates, Totals};
 use super::replays::fault_json;
 use super::{Outcome, Report, harms, outlook};
+use crate::experiment::replay::findings::TestedFinding;
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::verdict::caveat::Caveat;
-use crate::session::replay::findings::TestedFinding;
-use crate::session::replay::problem::TestedProblem;
 
 /// A report, and the sections that are worded from it.
 #[derive(Serialize)]

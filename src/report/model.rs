@@ -14,10 +14,10 @@ use super::seeds::Seeds;
 use super::served::RealClients;
 use super::summary::SummaryTable;
 use super::warnings::Warned;
+use crate::experiment::replay::findings::Findings;
 use crate::insight::measurement::delay::ServiceLatency;
 use crate::insight::verdict::caveat::Caveat;
 use crate::session::assumptions::Assumptions;
-use crate::session::replay::findings::Findings;
 use crate::sim::time::SimTime;
 
 use crate::insight::verdict::expect::judge::Outcome;

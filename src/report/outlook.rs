@@ -6,6 +6,7 @@ use super::harms;
 use super::model::rounded;
 use super::replays::{command, fault_json, sentence_case};
 use crate::compact::Sort;
+use crate::experiment::replay::outlook::{Continuation, Outlook};
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
@@ -13,7 +14,6 @@ use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::events::message::count;
 use crate::session::Session;
 use crate::session::faults::{self, Fault, Remainder};
-use crate::session::replay::outlook::{Continuation, Outlook};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
 

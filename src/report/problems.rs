@@ -3,13 +3,13 @@
 use super::fixes::Tried;
 use super::replays::Replays;
 use super::{Report, harms};
+use crate::experiment::replay::causes::Causes;
+use crate::experiment::replay::findings::Findings;
+use crate::experiment::replay::fixes::{FixVerdict, Trial};
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
-use crate::session::replay::causes::Causes;
-use crate::session::replay::findings::Findings;
-use crate::session::replay::fixes::{FixVerdict, Trial};
-use crate::session::replay::problem::TestedProblem;
 
 /// What only the run could say about a problem.
 #[derive(Clone, Debug)]

@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 use super::harms;
 use super::model::rounded;
 use crate::compact::Sort;
+use crate::experiment::replay::causes::{Causes, Conclusion, Tested};
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Role, Symptom};
 use crate::session::faults::Fault;
-use crate::session::replay::causes::{Causes, Conclusion, Tested};
-use crate::session::replay::problem::TestedProblem;
 use crate::text::number;
 use crate::text::strings::{capitalized, escaped, listed};
 

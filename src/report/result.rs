@@ -1,6 +1,8 @@
 //! The `Result` of a report's opening: what happened to the records, and to the expectations.
 
 use super::{Report, harms, latency};
+use crate::experiment::replay::findings::Findings;
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::measurement::accounts::thresholds::is_remarkable;
@@ -8,8 +10,6 @@ use crate::insight::observation::events::message::count;
 use crate::insight::observation::monitor::and_more;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::insight::verdict::expect::judge::Outcome;
-use crate::session::replay::findings::Findings;
-use crate::session::replay::problem::TestedProblem;
 use crate::text::number::{self, plural};
 use crate::text::strings::{capitalized, escaped};
 

@@ -3,19 +3,19 @@
 use std::fmt::Write as _;
 
 use super::summary::Style;
+use crate::experiment::replay::findings::Findings;
 use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
-use crate::session::replay::findings::Findings;
 
 use super::answer::Answer;
 use super::model::{Measured, RecordStory};
 use super::served::{COMMAND_IS_DOWN, RealClients};
 use super::{Expected, Format, Happening, Outcome, Report, diagnosis, latency, warnings};
+use crate::experiment::replay::fixes::Trial;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::observation::ledger::DuplicateCause;
 use crate::insight::verdict::expect::judge;
 use crate::os::output::Destination;
-use crate::session::replay::fixes::Trial;
 use crate::text::number::{self, plural};
 use crate::text::strings::{append, escaped, titled};
 use crate::text::wrap::wrapped_command;

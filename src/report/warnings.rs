@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::session::replay::chains::Explained;
+use crate::experiment::replay::chains::Explained;
 
 use super::Report;
 use super::diagnosis::{Status, write_replays};
@@ -10,13 +10,13 @@ use super::model::rounded;
 use super::replays::command;
 use super::text::line;
 use crate::compact::Sort;
+use crate::experiment::replay::findings::Findings;
+use crate::experiment::replay::fixes::Trial;
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Role, Symptom};
 use crate::insight::diagnosis::warning::{Standing, Total, Warning, WarningKind};
 use crate::insight::observation::events::message::count;
 use crate::session::Session;
-use crate::session::replay::findings::Findings;
-use crate::session::replay::fixes::Trial;
-use crate::session::replay::problem::TestedProblem;
 use crate::text::strings::escaped;
 
 /// One warning raised during the run.

@@ -1,8 +1,10 @@
 //! Background work that is valid for one version of a run.
 
+use std::any::Any;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use super::Session;
 use super::spec::RunSpec;
 
 /// A clone starts empty. Dropping the slot stops its work.
@@ -24,6 +26,21 @@ impl<T> Slot<T> {
         let mut job = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         job.take_if(|it| !it.spec.is_same_run(spec));
         job
+    }
+}
+
+impl Session {
+    /// Lends the work that a higher layer keeps for this version of the run.
+    pub(crate) fn with_attached<T: Any + Default + Send, R>(
+        &self,
+        act: impl FnOnce(&mut T) -> R,
+    ) -> R {
+        let mut job = self.attached.of(&self.spec);
+        let job = job.get_or_insert_with(|| Job {
+            spec: self.spec.clone(),
+            work: Box::new(T::default()),
+        });
+        act(job.work.downcast_mut().expect("only one type is attached"))
     }
 }
 

@@ -2,7 +2,6 @@
 
 use super::Session;
 use super::faults::Fault;
-use super::replay::outlook::Outlook;
 use crate::command::render_action;
 use crate::insight::diagnosis::triage::Triage;
 use crate::insight::observation::names;
@@ -30,11 +29,6 @@ impl Session {
         caveats.extend(self.insight.judge().caveats(self.simulation.config()));
         caveats.extend_from_slice(&self.spec.scenario.caveats);
         caveats
-    }
-
-    /// [`Session::caveats`] for a run that is neither replayed nor continued, as in a sweep.
-    pub(crate) fn untested_caveats(&self, triage: &Triage) -> Vec<Caveat> {
-        Outlook::untested(self, triage, &[]).caveats(self)
     }
 
     /// The caveat for a report whose expectations describe a lesson that the run has changed.

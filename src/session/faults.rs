@@ -34,7 +34,7 @@ pub(crate) struct Fault {
     /// What it did, if its line is a plan that is too long to quote.
     summary: Option<String>,
     /// When `--for` or a later command has restored all that it changed.
-    pub(super) end: Option<SimTime>,
+    pub(crate) end: Option<SimTime>,
     /// When a later command gave all that it changed other values, though not the scenario's own.
     replaced: Option<SimTime>,
     /// What no command restores of it.
@@ -52,7 +52,7 @@ pub(crate) enum Remainder {
 }
 
 impl Fault {
-    pub(super) fn steps(&self) -> &[Command] {
+    pub(crate) fn steps(&self) -> &[Command] {
         &self.commands[0].operation.commands
     }
 
@@ -108,11 +108,11 @@ impl Fault {
     }
 
     /// How long it lasts, if `--for` or a later command ends it.
-    pub(super) fn duration(&self) -> Option<SimSpan> {
+    pub(crate) fn duration(&self) -> Option<SimSpan> {
         self.end.map(|end| end.since(self.at))
     }
 
-    pub(super) fn is_over(&self, now: SimTime) -> bool {
+    pub(crate) fn is_over(&self, now: SimTime) -> bool {
         self.end.is_some_and(|end| end < now)
             || matches!(
                 self.steps(),
@@ -121,7 +121,7 @@ impl Fault {
     }
 
     /// Whether something that it has changed is not yet restored or replaced.
-    pub(super) fn is_in_force(&self, now: SimTime) -> bool {
+    pub(crate) fn is_in_force(&self, now: SimTime) -> bool {
         match self.end.or(self.replaced) {
             Some(end) => now < end && self.repair != Remedy::LowerRate,
             None => self.remainder != Remainder::None,
@@ -154,7 +154,7 @@ pub(crate) fn ended_at(faults: &[Fault], now: SimTime) -> Option<SimTime> {
 }
 
 /// The index of the fault that applied this step.
-pub(super) fn find(faults: &[Fault], (at, step): (SimTime, &Command)) -> Option<usize> {
+pub(crate) fn find(faults: &[Fault], (at, step): (SimTime, &Command)) -> Option<usize> {
     // The engine reports some steps in another form, such as a restart as a stop.
     let is_exact = |fault: &Fault| fault.acts_at(at) && fault.steps().contains(step);
     let is_rewritten = |fault: &Fault| {
@@ -182,7 +182,7 @@ impl Session {
 
     /// [`Session::applied_faults`], in which a command that is given three times or more is one
     /// fault. Leaving out a single repetition would show little.
-    pub(super) fn suspect_faults(&self) -> Vec<Fault> {
+    pub(crate) fn suspect_faults(&self) -> Vec<Fault> {
         let all = self.applied_faults();
         let mut by_line = SortedMap::<&str, Vec<usize>>::new();
         for (index, fault) in all.iter().enumerate() {
@@ -257,7 +257,7 @@ impl Session {
         pairing.faults().filter(|it| it.at <= end).collect()
     }
 
-    pub(super) fn consumes(&self, host: Peer) -> bool {
+    pub(crate) fn consumes(&self, host: Peer) -> bool {
         let groups = self.simulation.config().group_indices();
         let mut sources = groups.flat_map(|it| self.simulation.sources_of(it));
         !matches!(host, Peer::Producer(_)) || sources.any(|it| host == Peer::Producer(it.producer))
@@ -285,7 +285,7 @@ impl Session {
     }
 
     /// Leaves out commands that are still to come.
-    pub(super) fn omit(&mut self, commands: &[Scheduled]) {
+    pub(crate) fn omit(&mut self, commands: &[Scheduled]) {
         for command in commands {
             self.simulation.cancel(command.at, &command.operation);
             self.spec.omitted.push(command.clone());
@@ -293,7 +293,7 @@ impl Session {
     }
 
     /// Restarts the clients that omitted commands would have deployed, with unchanged settings.
-    pub(super) fn restart_only(&mut self, commands: &[Scheduled]) {
+    pub(crate) fn restart_only(&mut self, commands: &[Scheduled]) {
         for command in commands {
             let restarts = command
                 .operation

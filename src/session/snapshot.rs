@@ -46,16 +46,16 @@ const SNAPSHOT_BYTES_MIN: usize = 64 << 10;
 
 /// Estimated replay time, in nanoseconds on the machine where the constants were measured.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Effort(u64);
+pub(crate) struct Effort(u64);
 
 impl Effort {
     /// In engine events, with records and samples counted as events of the same cost.
-    pub(super) const fn events(self) -> u64 {
+    pub(crate) const fn events(self) -> u64 {
         self.0 / PER_EVENT
     }
 
     /// The effort from time zero to the current state.
-    pub(super) fn of(simulation: &Simulation) -> Self {
+    pub(crate) fn of(simulation: &Simulation) -> Self {
         let config = simulation.config();
         let records: u64 = simulation
             .exact_producers()

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use super::snapshot::Snapshots;
 use super::{Memory, Session};
 use crate::os::interrupt::Interrupted;
 use crate::rehearsal::attempt::Attempt;
@@ -15,13 +16,13 @@ use crate::sim::time::SimTime;
 
 /// A base scenario and all changes to it. Equal values give the same run.
 #[derive(Clone, Debug)]
-pub(super) struct RunSpec {
+pub(crate) struct RunSpec {
     /// The files, with the settings, seed, duration and focus that override them.
-    pub(super) scenario: Arc<Scenario>,
+    pub(crate) scenario: Arc<Scenario>,
     /// The mode and the command log, even if the run is not a rehearsal.
-    pub(super) attempt: Attempt,
+    pub(crate) attempt: Attempt,
     /// Commands of the timeline or the log that are left out.
-    pub(super) omitted: Vec<Scheduled>,
+    pub(crate) omitted: Vec<Scheduled>,
     /// How the scenario differed from its base before any what-if.
     pub(super) opened_with: Vec<Difference>,
     /// The label of each what-if, oldest first.
@@ -47,7 +48,7 @@ impl RunSpec {
 
     /// The same commands and omissions in another scenario, which gets the key tracking and focus
     /// that they need.
-    pub(super) fn with_scenario(&self, scenario: Scenario) -> Self {
+    pub(crate) fn with_scenario(&self, scenario: Scenario) -> Self {
         let prepared = self.prepared(&scenario);
         Self {
             scenario: Arc::new(prepared.unwrap_or(scenario)),
@@ -76,14 +77,14 @@ impl RunSpec {
             && self.attempt.log.schedule() == other.attempt.log.schedule()
     }
 
-    pub(super) fn omits(&self, at: SimTime, operation: &Operation) -> bool {
+    pub(crate) fn omits(&self, at: SimTime, operation: &Operation) -> bool {
         self.omitted
             .iter()
             .any(|it| it.at == at && *it.operation == *operation)
     }
 
     /// The typed commands that are not left out.
-    pub(super) fn typed(&self) -> impl Iterator<Item = &Scheduled> {
+    pub(crate) fn typed(&self) -> impl Iterator<Item = &Scheduled> {
         let all = self.attempt.log.schedule().iter();
         all.filter(|command| !self.omitted.contains(command))
     }
@@ -100,7 +101,7 @@ impl Session {
 
     /// The values of `--set` that keep the key tracking and the focus that were needed by commands
     /// that the run no longer has.
-    pub(super) fn detail_overrides(&self) -> Vec<String> {
+    pub(crate) fn detail_overrides(&self) -> Vec<String> {
         let scenario = &self.spec.scenario;
         let timeline = scenario
             .config
@@ -120,8 +121,28 @@ impl Session {
         sets
     }
 
+    pub(crate) const fn spec(&self) -> &RunSpec {
+        &self.spec
+    }
+
+    /// Leaves out the work that a replay's outcome does not depend on.
+    pub(crate) fn reduce_to_replay(&mut self) {
+        self.insight.reduce_to_replay();
+        self.rehearsal = None;
+    }
+
+    /// A copy of this finished run that goes on until `end`, without expectations.
+    pub(crate) fn prolonged(&self, end: SimTime) -> Self {
+        let mut copy = self.clone();
+        copy.simulation = self.simulation.prolonged(end.since(self.now()));
+        copy.snapshots = Snapshots::new(Memory::ForwardsOnly);
+        copy.is_finished = false;
+        copy.insight.expect(&[].into());
+        copy
+    }
+
     /// This run at time zero, for a replay that nobody watches.
-    pub(super) fn rerun(&self) -> Self {
+    pub(crate) fn rerun(&self) -> Self {
         Self::start(self.spec.clone(), Memory::ForwardsOnly)
     }
 

@@ -62,7 +62,7 @@ impl Session {
     }
 
     /// The time at which frames wait for the pending records to settle.
-    pub(super) fn last_stop(&self) -> SimTime {
+    pub(crate) fn last_stop(&self) -> SimTime {
         self.end() - FRAME_STEP_MIN
     }
 

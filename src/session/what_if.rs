@@ -5,13 +5,13 @@ pub(crate) mod keys;
 use std::sync::Arc;
 
 use super::faults::Fault;
-use super::fix::Fix;
 use super::{Memory, Session};
 use crate::command::prompt::table::Change;
 use crate::command::{self, CommandProblem};
 use crate::kafka::config::shown;
 use crate::kafka::settings::CompressionType;
 use crate::os::interrupt::Interrupted;
+use crate::rehearsal::log::Scheduled;
 use crate::scenario::{self, Overrides, Problems, Scenario, quoted};
 use crate::secrets::is_scenario_path;
 use crate::sim::command::deploy::{Deploy, generates_values};
@@ -223,18 +223,23 @@ impl Session {
         })
     }
 
-    /// The same run from the start, with a fix. Unlike a typed what-if, it may add clients.
-    pub(crate) fn what_if_fixed(&self, fix: &Fix) -> Result<Self, CommandProblem> {
+    /// The same run from the start, with these settings and without these commands. Unlike a typed
+    /// what-if, it may add clients.
+    pub(crate) fn what_if_changed(
+        &self,
+        sets: &[String],
+        omitted: impl Iterator<Item = Scheduled>,
+        label: String,
+    ) -> Result<Self, CommandProblem> {
         self.reopen_unchanged()?;
         let scenario = self
             .spec
             .scenario
-            .with_sets(&scenario::lesson::overrides(&fix.changes))
+            .with_sets(sets)
             .map_err(|it| first_problem(&it))?;
         let mut spec = self.spec_for(scenario);
-        spec.omitted
-            .extend(fix.omitted.iter().flat_map(|it| it.commands.clone()));
-        spec.what_ifs.push(fix.settings());
+        spec.omitted.extend(omitted);
+        spec.what_ifs.push(label);
         Ok(self.successor(spec, Memory::Snapshots))
     }
 

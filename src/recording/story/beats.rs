@@ -6,13 +6,13 @@ use super::cause::Cause;
 use super::steps::{self, Harm, Step};
 use super::{GAP, SETTLED, Story, events, goes_on_after, history, is_start_up, tracks};
 use crate::compact::Sort;
+use crate::experiment::replay::findings::PROBLEMS_MAX;
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::measurement::history::{History, Period};
 use crate::session::Session;
 use crate::session::faults::triggers::{Kind, Trigger};
-use crate::session::replay::findings::PROBLEMS_MAX;
-use crate::session::replay::problem::TestedProblem;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// After the trigger with this index, each is less important than the one before.

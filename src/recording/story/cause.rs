@@ -1,11 +1,11 @@
 //! The captions of a demo that say why: the links of a problem's chain, each once it is true.
 
 use super::outcome::sentence;
+use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::insight::diagnosis::why::{Explanation, Link, Mechanism};
 use crate::insight::observation::names;
-use crate::session::replay::problem::TestedProblem;
 use crate::sim::command::{Command, LinkFault};
 use crate::sim::time::SimTime;
 use crate::tui::scene::Scene;

@@ -2,6 +2,7 @@
 
 use super::{SERVICES_MAX, Story, is_start_up};
 use crate::compact::push_new;
+use crate::experiment::replay::fixes::FixVerdict;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Amounts, Symptom, Triage};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
@@ -11,7 +12,6 @@ use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::remedy::Remedy;
 use crate::session::Session;
-use crate::session::replay::fixes::FixVerdict;
 use crate::sim::ids::GroupIndex;
 use crate::sim::view::ProcessState;
 use crate::text::number;

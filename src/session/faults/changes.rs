@@ -81,7 +81,7 @@ impl Session {
         own.map(change).collect()
     }
 
-    pub(super) fn change_of(&self, fault: &Fault) -> Change {
+    pub(crate) fn change_of(&self, fault: &Fault) -> Change {
         let config = self.simulation.config();
         let labels = match &self.resolved_steps(&fault.commands[0])[..] {
             [step] => labels(step, config),
@@ -114,7 +114,7 @@ impl Session {
     }
 
     /// The scheduled changes of each service's loads, and the late starts of services.
-    pub(super) fn load_steps(&self) -> Vec<LoadStep<'_>> {
+    pub(crate) fn load_steps(&self) -> Vec<LoadStep<'_>> {
         let simulation = &self.simulation;
         let mut found = Vec::new();
         let mut previous = None;
@@ -157,18 +157,18 @@ impl Session {
 }
 
 /// A load that starts late, or changes its rate by its schedule.
-pub(super) struct LoadStep<'a> {
-    pub(super) at: SimTime,
-    pub(super) service: &'a str,
-    pub(super) producer: &'a ProducerConfig,
-    pub(super) load: &'a LoadConfig,
+pub(crate) struct LoadStep<'a> {
+    pub(crate) at: SimTime,
+    pub(crate) service: &'a str,
+    pub(crate) producer: &'a ProducerConfig,
+    pub(crate) load: &'a LoadConfig,
     /// The previous step and the new one; `None` for the start of the producer.
-    pub(super) rates: Option<[RateStep; 2]>,
+    pub(crate) rates: Option<[RateStep; 2]>,
 }
 
 impl LoadStep<'_> {
     /// The key of a load that has only one.
-    pub(super) fn key(&self) -> Option<&[u8]> {
+    pub(crate) fn key(&self) -> Option<&[u8]> {
         match &self.load.keys.keys[..] {
             [key] => Some(key),
             _ => None,

@@ -7,7 +7,7 @@
 
 use ratatui::text::{Line, Span};
 
-use crate::session::effects::{MeasuredChange, Role};
+use crate::experiment::effects::{MeasuredChange, Role};
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
 

@@ -7,10 +7,10 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::before_after;
+use crate::experiment::effects::MeasuredChange;
 use crate::insight::observation::events::log::Marker;
 use crate::rehearsal::clock::Clock;
 use crate::session::Session;
-use crate::session::effects::MeasuredChange;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::wrap;

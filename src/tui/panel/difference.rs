@@ -7,10 +7,10 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
+use crate::experiment::effects::{self, Aim, MeasuredChange};
 use crate::insight::comparison::{Change, brief_changes};
 use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::insight::verdict::expect::judge::Outcome;
-use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::SimSpan;

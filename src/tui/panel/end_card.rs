@@ -9,7 +9,7 @@ use ratatui::widgets::Widget;
 
 use super::before_after::{self, ROWS_MAX};
 use super::highlight;
-use crate::session::effects;
+use crate::experiment::effects;
 use crate::tui::scene::Scene;
 use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;

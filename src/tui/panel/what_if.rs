@@ -4,11 +4,11 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::before_after::{self, ROWS_MAX};
+use crate::experiment::effects::{self, Aim, MeasuredChange};
 use crate::insight::observation::monitor::and_more;
 use crate::insight::verdict::caveat::Caveat;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::session::Session;
-use crate::session::effects::{self, Aim, MeasuredChange};
 use crate::tui::scene::Scene;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::steady::{Part, State};

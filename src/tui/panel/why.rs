@@ -3,8 +3,8 @@
 
 use ratatui::text::{Line, Span};
 
+use crate::experiment::replay::offers::Offer;
 use crate::insight::diagnosis::why::{Chain, Link, moments};
-use crate::session::replay::offers::Offer;
 use crate::sim::time::SimTime;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

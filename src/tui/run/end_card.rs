@@ -4,11 +4,11 @@
 use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{Run, seek_to, what_if};
+use crate::experiment::effects::{self, Aim};
 use crate::report::assessment::{Assessment, Proposal};
 use crate::scenario::lesson::{Effect, Promise, overrides};
 use crate::scenario::library;
 use crate::session::Session;
-use crate::session::effects::{self, Aim};
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::panel::what_if::{command_caveat, lesson_outcome};

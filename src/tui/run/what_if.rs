@@ -4,13 +4,13 @@
 
 use super::{Run, fork, refused, seek_to};
 use crate::command::prompt::table::{Change, WhatIf};
+use crate::experiment::fix::Fix;
+use crate::experiment::replay::offers::Offer;
 use crate::insight::diagnosis::why::Chain;
 use crate::scenario::Scenario;
 use crate::scenario::secrets::redact_override;
 use crate::secrets::is_scenario_path;
 use crate::session::Session;
-use crate::session::fix::Fix;
-use crate::session::replay::offers::Offer;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::tui::panel;

@@ -2,7 +2,7 @@
 //! changes.
 
 use crate::compact::SortedMap;
-use crate::session::effects::MeasuredChange;
+use crate::experiment::effects::MeasuredChange;
 use crate::tui::state::zoom::TimeWindow;
 
 const CAPTION_LINES_MIN: u16 = 2;

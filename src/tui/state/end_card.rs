@@ -1,10 +1,10 @@
 //! The state of the dashboard's end card, which says how a run ended and offers changes to try as
 //! what-ifs.
 
+use crate::experiment::effects::MeasuredChange;
+use crate::experiment::fix::Fix;
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
-use crate::session::effects::MeasuredChange;
-use crate::session::fix::Fix;
 
 /// Whether the card shows.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,7 +1,7 @@
 //! The scrollable text overlays of the dashboard, such as the help or a command's output.
 
+use crate::experiment::replay::offers::Offer;
 use crate::insight::diagnosis::why::Chain;
-use crate::session::replay::offers::Offer;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::scroll::Extent;
 

@@ -72,7 +72,7 @@ pub(crate) fn is_about_limit(cause: &Explanation) -> bool {
 impl Session {
     /// The limits that may cause a harm. The one that its chain names comes first. It is empty if
     /// that one cannot be relaxed, since no replay could then be compared with it.
-    pub(in crate::session) fn suspect_limits(&self, harm: &ProblemHarm) -> Vec<Limit> {
+    pub(in crate::experiment) fn suspect_limits(&self, harm: &ProblemHarm) -> Vec<Limit> {
         let part = harm.whole();
         let class = harm.symptom.class();
         let is_slow =
@@ -89,7 +89,7 @@ impl Session {
             .cause
             .mechanisms()
             .rfind(|&it| relaxation(it).is_some());
-        let waits = why::own_waiting(victim, &self.simulation).is_some();
+        let waits = why::own_waiting(victim, self.simulation()).is_some();
         let others = [
             Mechanism::LinkSaturated,
             Mechanism::ReplicationSaturated,
@@ -132,7 +132,7 @@ impl Session {
     }
 
     /// A chain with the limit that replays have found, and with the load that meets it.
-    pub(in crate::session) fn with_limit(
+    pub(in crate::experiment) fn with_limit(
         &self,
         cause: &Explanation,
         limit: &Limit,
@@ -156,7 +156,7 @@ impl Session {
 
         let mut links = vec![(limit.mechanism, limit.statement.clone())];
         if limit.mechanism != Mechanism::Synchronous {
-            let services = services_of(self, self.simulation.exact_producers());
+            let services = services_of(self, self.simulation().exact_producers());
             let heaviest = services.iter().max_by_key(|it| bytes_of(it) as u64);
             let producer = heaviest
                 .filter(|_| limit.shared().is_some())
@@ -176,13 +176,13 @@ impl Session {
     }
 
     fn load_text(&self, producer: ProducerIndex, victim: ProducerIndex, limit: &Limit) -> String {
-        let simulation = &self.simulation;
+        let simulation = self.simulation();
         let [name, victim] = [producer, victim].map(|it| names::service_of(simulation, it));
         let instances = simulation
             .exact_producers()
             .filter(|&it| names::service_of(simulation, it) == name);
         let rate: f64 = instances
-            .map(|it| self.insight.demand(simulation, it, None).records)
+            .map(|it| self.insight().demand(simulation, it, None).records)
             .sum();
         let load = if simulation.is_unpaced(producer) {
             "has no rate limit".to_owned()
@@ -214,7 +214,7 @@ impl Limit {
         let links = capacity::links(&draft);
         let relaxation = draft.complete(remedy).filter(Fix::can_be_replayed)?;
 
-        let name = names::service_of(&run.simulation, victim);
+        let name = names::service_of(run.simulation(), victim);
         let saturated = |what: &str| {
             Some(format!(
                 "{what} saturated at {}",
@@ -223,7 +223,7 @@ impl Limit {
         };
         let statement = match mechanism {
             Mechanism::LinkSaturated | Mechanism::ReplicationSaturated => {
-                let services = services_of(run, run.simulation.exact_producers());
+                let services = services_of(run, run.simulation().exact_producers());
                 let need: f64 = services.iter().map(bytes_of).sum();
                 let least = links.iter().filter_map(|it| it.bandwidth).min()?;
                 if LINK_SPARE * need < least as f64 && !is_named {
@@ -257,7 +257,7 @@ impl Limit {
                     number::span(rtt)
                 )
             }
-            Mechanism::Synchronous => why::own_waiting(victim, &run.simulation)?,
+            Mechanism::Synchronous => why::own_waiting(victim, run.simulation())?,
             _ => "a connection carries one TCP window in each round trip".to_owned(),
         };
         Some(Self {

@@ -111,9 +111,9 @@ impl Outlook {
         let mut stalling: Vec<_> = stalls.flat_map(|it| faults::behind(&all, it)).collect();
         stalling.retain(|it| it.end.is_none() && it.repair() != Remedy::LowerRate);
 
-        let refusals = &run.insight.commands.refusals;
+        let refusals = &run.insight().commands.refusals;
         let remaining = all.iter().filter(|fault| {
-            let is_rolling = fault.is_roll() && run.simulation.brokers_to_roll() > 0;
+            let is_rolling = fault.is_roll() && run.simulation().brokers_to_roll() > 0;
             (fault.is_in_force(run.now()) || is_rolling || stalling.contains(fault))
                 && refusals.iter().all(|it| it.at != fault.at)
         });
@@ -157,14 +157,14 @@ impl Outlook {
             "`{}` at {} is still in force; try {}",
             fault.line,
             short_time(fault.at),
-            blind_spots::until(run.now() + horizon(run.simulation.config()))
+            blind_spots::until(run.now() + horizon(run.simulation().config()))
         );
         Some(Doubt::so_far(kind, detail).about(&spec.name))
     }
 
     /// Continues the run, if that is expected to take at most `events_max`.
     pub(super) fn tested(mut self, run: &Session, triage: &Triage, events_max: u64) -> Self {
-        let span = horizon(run.simulation.config());
+        let span = horizon(run.simulation().config());
         let events_max = events_max.min(RUN_EVENTS_MAX);
         let expected = events(run) as f64 * span.as_seconds() / run.now().as_seconds();
         let is_needed = !self.faults.is_empty() || self.threatens_limit;
@@ -248,7 +248,7 @@ struct DeliveredShare {
 
 impl DeliveredShare {
     fn of(run: &Session) -> Self {
-        let account = run.accounts().sum(simulated(&run.simulation));
+        let account = run.accounts().sum(simulated(run.simulation()));
         Self {
             share: account.delivery().share().unwrap_or(1.0),
             at: run.now(),
@@ -292,7 +292,7 @@ fn new_problems(run: &Session, triage: &Triage, copy: &Session) -> Vec<Problem> 
             && !is_known
     };
 
-    let mut problems = Triage::of(&copy.simulation, &copy.insight, None).problems;
+    let mut problems = Triage::of(copy.simulation(), copy.insight(), None).problems;
     for problem in &mut problems {
         problem.harms.retain(is_new);
     }
@@ -304,8 +304,8 @@ fn new_problems(run: &Session, triage: &Triage, copy: &Session) -> Vec<Problem> 
 fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Expectation)> {
     // The expectations of a library incident describe its fault.
     let is_users = !run.is_live() && !matches!(run.scenario().origin.source, Source::Embedded(_));
-    let judgements = run.insight.judgements();
-    let specs = run.insight.judge().expectations().iter().enumerate();
+    let judgements = run.insight().judgements();
+    let specs = run.insight().judge().expectations().iter().enumerate();
     specs.filter(move |&(index, spec)| {
         is_users
             && !spec.is_lesson
@@ -317,13 +317,13 @@ fn held_limits(run: &Session) -> impl Iterator<Item = (usize, &Expectation)> {
 fn is_about_moving_keys(spec: &Expectation, run: &Session) -> bool {
     let is_about_keys =
         |it: &_| matches!(it, RecordOutcome::SplitKey | RecordOutcome::OutOfOrderRead);
-    spec.forbidden().iter().any(is_about_keys) && !run.insight.curves.keys.shares.is_empty()
+    spec.forbidden().iter().any(is_about_keys) && !run.insight().curves.keys.shares.is_empty()
 }
 
 /// A caveat for each limit that held in the run, and does not in its longer `copy`.
 fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> {
     let caveats = held_limits(run).filter_map(|(index, spec)| {
-        let later = copy.insight.judgements().get(index)?;
+        let later = copy.insight().judgements().get(index)?;
         let advice = format!("try --until {}s", copy.now().as_seconds());
         let (claim, detail) = match later.outcome {
             Outcome::Failed => ("fails", format!("{advice} (observed: {})", later.observed)),
@@ -349,7 +349,10 @@ fn later_failures(run: &Session, copy: &Session, has_harm: bool) -> Vec<Caveat> 
 /// or has still not met a whole rolling restart.
 fn later_doubt(run: &Session, copy: &Session, name: &str) -> Option<Caveat> {
     let about_harm = |session: &Session| {
-        let mut caveats = session.insight.judge().caveats(session.simulation.config());
+        let mut caveats = session
+            .insight()
+            .judge()
+            .caveats(session.simulation().config());
         caveats.find(|it| it.expectation.as_deref() == Some(name) && it.is_about_harm())
     };
     let new = about_harm(copy).filter(|it| !it.is_forecast());
@@ -362,7 +365,7 @@ fn later_doubt(run: &Session, copy: &Session, name: &str) -> Option<Caveat> {
         return Some(caveat);
     }
 
-    let waiting = copy.simulation.brokers_to_roll();
+    let waiting = copy.simulation().brokers_to_roll();
     (waiting > 0).then(|| {
         let detail = format!(
             "even at {}, the rolling restart has {} to go",
@@ -374,14 +377,9 @@ fn later_doubt(run: &Session, copy: &Session, name: &str) -> Option<Caveat> {
 }
 
 impl Session {
-    /// A copy of this finished run that goes on until `end`, without expectations.
-    fn prolonged(&self, end: SimTime) -> Self {
-        let mut copy = self.clone();
-        copy.simulation = self.simulation.prolonged(end.since(self.now()));
-        copy.snapshots = Snapshots::new(Memory::ForwardsOnly);
-        copy.is_finished = false;
-        copy.insight.expect(&[].into());
-        copy
+    /// [`Session::caveats`] for a run that is neither replayed nor continued, as in a sweep.
+    pub(crate) fn untested_caveats(&self, triage: &Triage) -> Vec<Caveat> {
+        Outlook::untested(self, triage, &[]).caveats(self)
     }
 
     /// This run at time zero, as `--until` would lengthen it.

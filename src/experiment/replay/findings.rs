@@ -7,6 +7,7 @@ use super::outlook::Outlook;
 use super::problem::TestedProblem;
 use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
 use crate::compact::{Sort, SortedMap, push_new};
+use crate::experiment::fix::Fix;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{
     Finding, Problem, ProblemHarm, Role, Symptom, SymptomPart,
@@ -14,7 +15,6 @@ use crate::insight::diagnosis::triage::{
 use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
-use crate::session::fix::Fix;
 use crate::sim::time::SimTime;
 
 /// The most problems whose fixes are tried.

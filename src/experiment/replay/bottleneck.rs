@@ -6,10 +6,10 @@ use std::cmp::Reverse;
 use super::Replayer;
 use super::fixes::{FixVerdict, Score, Trial};
 use crate::compact::Sort;
+use crate::experiment::fix::limits::{Limit, is_about_limit};
 use crate::insight::diagnosis::triage::Problem;
 use crate::insight::diagnosis::why::Explanation;
 use crate::session::Session;
-use crate::session::fix::limits::{Limit, is_about_limit};
 use crate::sim::ids::ProducerIndex;
 
 /// With this gain, no other limit needs to be tried. Four times the capacity can give 0.75.

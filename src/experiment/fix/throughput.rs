@@ -27,7 +27,7 @@ const LINGER: SimSpan = SimSpan::from_millis(20);
 pub(super) fn raise_quota(draft: &mut Draft<'_>) {
     let config = draft.config;
     let quota_of =
-        |it: &Service<'_>| obstacle::quota_among(&config.quotas, it.first, &draft.run.simulation);
+        |it: &Service<'_>| obstacle::quota_among(&config.quotas, it.first, draft.run.simulation());
     let applying: Vec<_> = draft.services.iter().filter_map(quota_of).collect();
 
     for (number, quota) in (1..)
@@ -58,7 +58,7 @@ pub(super) fn add_quota(draft: &mut Draft<'_>) {
     let [service] = draft.services[..] else {
         return;
     };
-    let simulation = &draft.run.simulation;
+    let simulation = draft.run.simulation();
     if draft
         .part
         .producers()
@@ -105,7 +105,7 @@ pub(super) fn separate_quota(draft: &mut Draft<'_>) {
     };
     let sharing = services_of(
         draft.run,
-        obstacle::with_client_id_of(throttled, &draft.run.simulation),
+        obstacle::with_client_id_of(throttled, draft.run.simulation()),
     );
     let need = |it: &Service<'_>| ample(it.demand.bytes * it.instances as f64);
     if let Some(&heaviest) = sharing
@@ -128,7 +128,7 @@ pub(super) fn lower_rate(draft: &mut Draft<'_>) {
     }
     let acked = draft
         .run
-        .simulation
+        .simulation()
         .producer_totals(service.first)
         .records_acked as f64;
     let rate = acked
@@ -187,7 +187,7 @@ pub(super) fn larger_batches(draft: &mut Draft<'_>) {
         .map(|it| it.replicas.len() as u64)
         .sum::<u64>()
         .max(1);
-    let simulation = &draft.run.simulation;
+    let simulation = draft.run.simulation();
     let exceeds_window = draft.services.iter().any(|it| {
         let links = draft.config.broker_indices().filter_map(|broker| {
             simulation.link_quality(Peer::Producer(it.first), Peer::Broker(broker))
@@ -222,7 +222,7 @@ pub(super) fn larger_batches(draft: &mut Draft<'_>) {
 pub(super) fn larger_requests(draft: &mut Draft<'_>) {
     let run = draft.run;
     draft.each_service(|it| {
-        let limit = RequestLimit::of(it.first, &run.simulation, &run.insight);
+        let limit = RequestLimit::of(it.first, run.simulation(), run.insight());
         setting(true, limit.key, limit.raised?)
     });
 }
@@ -231,7 +231,7 @@ pub(super) fn smaller_batches(draft: &mut Draft<'_>) {
     let partitions: u64 = draft
         .topics
         .iter()
-        .map(|&it| u64::from(draft.run.simulation.partitions_of(it)))
+        .map(|&it| u64::from(draft.run.simulation().partitions_of(it)))
         .sum();
     draft.clients(|client| {
         let java = client.java()?;
@@ -300,7 +300,7 @@ pub(super) fn socket_buffers(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn share_producer(draft: &mut Draft<'_>) {
-    let producers = &draft.run.spec.scenario.config.producers;
+    let producers = &draft.run.scenario().config.producers;
     draft
         .services
         .retain(|it| producers[it.first.index()].churns_clients());

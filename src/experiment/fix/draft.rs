@@ -83,7 +83,7 @@ impl<'a> Draft<'a> {
         causes: &'a [&'a Fault],
         mechanism: Mechanism,
     ) -> Self {
-        let config = &*run.spec.scenario.config;
+        let config = &*run.scenario().config;
         let subjects = match mechanism.subject() {
             Some(it @ (Subject::Producer(_) | Subject::Broker(_)))
                 if !part.victims.contains(&it) =>
@@ -185,7 +185,7 @@ impl<'a> Draft<'a> {
     pub(super) fn advise_after(&mut self, kind: SymptomKind) {
         self.is_advice = ClientIndex::all(self.config).any(|it| {
             self.run
-                .simulation
+                .simulation()
                 .symptoms(kind, Some(it))
                 .next()
                 .is_some()
@@ -196,12 +196,11 @@ impl<'a> Draft<'a> {
     fn is_overridden(&self) -> bool {
         let timeline = self
             .run
-            .spec
-            .scenario
+            .scenario()
             .config
             .timeline
             .iter()
-            .filter(|(at, it)| !self.run.spec.omits(*at, it));
+            .filter(|(at, it)| !self.run.spec().omits(*at, it));
         timeline
             .flat_map(|(_, it)| it.client_changes())
             .any(|deploy| {
@@ -219,7 +218,7 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn document(&self) -> &'a Document {
-        &self.run.spec.scenario.document
+        &self.run.scenario().document
     }
 
     /// The peak demand of all producers on a topic.
@@ -228,8 +227,8 @@ impl<'a> Draft<'a> {
             .producer_indices()
             .map(|it| {
                 self.run
-                    .insight
-                    .demand(&self.run.simulation, it, Some(topic))
+                    .insight()
+                    .demand(self.run.simulation(), it, Some(topic))
             })
             .sum()
     }
@@ -337,7 +336,7 @@ impl<'a> Draft<'a> {
             let alias = service.config.client.component().given(given, key);
             let key = alias.map_or(key, |(alias, _)| alias);
             let text = format!("{key}={value}");
-            let platform = self.run.spec.scenario.platforms.get(service.name);
+            let platform = self.run.scenario().platforms.get(service.name);
             let spelled = platform.and_then(|it| spell_setting(it, &text));
             (key.to_owned(), spelled.unwrap_or(text))
         };
@@ -398,7 +397,10 @@ impl<'a> Draft<'a> {
             let mut tables = self.document().tables_with("consumer", "group", name);
             let sources = services_of(
                 self.run,
-                self.run.simulation.sources_of(group).map(|it| it.producer),
+                self.run
+                    .simulation()
+                    .sources_of(group)
+                    .map(|it| it.producer),
             );
             tables.extend(
                 sources
@@ -449,7 +451,7 @@ pub(super) fn services_of(
     run: &Session,
     producers: impl Iterator<Item = ProducerIndex>,
 ) -> Vec<Service<'_>> {
-    let config = &run.spec.scenario.config;
+    let config = &run.scenario().config;
     // A clone has the settings of its original.
     let original = |producer| {
         let found = config.commands().find_map(|(_, command)| match *command {
@@ -464,8 +466,7 @@ pub(super) fn services_of(
         if services.iter().all(|it| it.first != first) {
             let config = &config.producers[first.index()];
             let python = run
-                .spec
-                .scenario
+                .scenario()
                 .python_clients
                 .get(service.name.as_str())
                 .copied();
@@ -478,7 +479,7 @@ pub(super) fn services_of(
                     library: Library::of(&config.client, python),
                     given: &config.given,
                 },
-                demand: run.insight.demand(&run.simulation, first, None),
+                demand: run.insight().demand(run.simulation(), first, None),
             });
         }
     }

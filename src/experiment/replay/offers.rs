@@ -2,11 +2,11 @@
 //! explanation. Listing them runs no replay.
 
 use crate::compact::Sort;
+use crate::experiment::fix::Fix;
 use crate::insight::diagnosis::triage::{ProblemHarm, Triage};
 use crate::insight::diagnosis::why::Chain;
 use crate::session::Session;
 use crate::session::faults::{self, Fault};
-use crate::session::fix::Fix;
 use crate::sim::ids::ProducerIndex;
 
 /// One offer for each selection key.
@@ -29,7 +29,7 @@ impl Session {
             return Vec::new();
         }
         let mut faults = self.suspect_faults();
-        let triage = Triage::of(&self.simulation, &self.insight, None);
+        let triage = Triage::of(self.simulation(), self.insight(), None);
         let is_concerned = |harm: &&ProblemHarm| {
             only.is_none_or(|selected| {
                 harm.parts.iter().any(|part| {

@@ -2,6 +2,11 @@
 
 use super::{FixVerdict, Score, Trial};
 use crate::compact::SortedSet;
+use crate::experiment::effects;
+use crate::experiment::fix::Fix;
+use crate::experiment::replay::causes::{RECORDS_FEW, SEEDS_MAX};
+use crate::experiment::replay::outcome::ReplayOutcome;
+use crate::experiment::replay::{Priority, Replayer, Skipped, Variation};
 use crate::insight::comparison::{Change, Measure, changes};
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
@@ -11,12 +16,7 @@ use crate::insight::observation::names;
 use crate::insight::verdict::expect::judge::Outcome as Judged;
 use crate::remedy::Approach;
 use crate::scenario::Source;
-use crate::session::effects;
 use crate::session::faults::behind;
-use crate::session::fix::Fix;
-use crate::session::replay::causes::{RECORDS_FEW, SEEDS_MAX};
-use crate::session::replay::outcome::ReplayOutcome;
-use crate::session::replay::{Priority, Replayer, Skipped, Variation};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
@@ -128,7 +128,7 @@ impl Replayer<'_> {
 
     /// The names under which a comparison measures these victims.
     fn names_of(&self, victims: &[Subject]) -> Vec<&str> {
-        let simulation = &self.run.simulation;
+        let simulation = self.run.simulation();
         let of = |victim: &Subject| match *victim {
             Subject::Producer(it) => vec![
                 names::service_of(simulation, it),
@@ -168,7 +168,7 @@ impl Replayer<'_> {
             && behind(&self.faults, harm).iter().all(|it| it.is_over(end));
         // A load without a rate limit always has a full buffer, which is fine if that is delivered.
         let mut paced = producers(harm);
-        paced.retain(|&it| !self.run.simulation.is_unpaced(it));
+        paced.retain(|&it| !self.run.simulation().is_unpaced(it));
         matches!(harm.symptom.class(), Class::Delivery | Class::Delay)
             && (grows || (waits && after.amounts.stuck(&paced) > 0 && !drains))
     }

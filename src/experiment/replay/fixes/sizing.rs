@@ -2,13 +2,13 @@
 //! does not need.
 
 use super::{FixVerdict, Score, Trial};
+use crate::experiment::fix::Fix;
+use crate::experiment::fix::limits::relaxation;
+use crate::experiment::fix::size::{FIRST_STEP, Rate};
+use crate::experiment::replay::Replayer;
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::observation::names;
-use crate::session::fix::Fix;
-use crate::session::fix::limits::relaxation;
-use crate::session::fix::size::{FIRST_STEP, Rate};
-use crate::session::replay::Replayer;
 
 /// The highest step that is tried, at 256 times the scenario's value.
 const STEP_MAX: u32 = 4 * FIRST_STEP;
@@ -206,7 +206,7 @@ impl Search<'_, '_> {
             .flat_map(|it| &it.parts)
             .flat_map(SymptomPart::producers);
         let victims: Vec<_> = harmed
-            .map(|it| format!("producer.{}", names::service_of(&run.simulation, it)))
+            .map(|it| format!("producer.{}", names::service_of(run.simulation(), it)))
             .collect();
 
         // Every producer of a skewed or lagging topic has a share in that.

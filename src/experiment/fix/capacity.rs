@@ -46,7 +46,7 @@ pub(super) fn more_handlers(draft: &mut Draft<'_>) {
 /// Elects the preferred leaders, or else reassigns a topic of which one broker leads at least twice
 /// its share.
 pub(super) fn spread_leaders(draft: &mut Draft<'_>) {
-    let views = draft.run.insight.partitions();
+    let views = draft.run.insight().partitions();
     let is_displaced = |it: &PartitionView| {
         it.replicas
             .first()
@@ -117,7 +117,7 @@ pub(super) fn faster_disks(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn more_bandwidth(draft: &mut Draft<'_>) {
-    let config = &draft.run.spec.scenario.config;
+    let config = &draft.run.scenario().config;
     let key = "host-bandwidth";
     match draft.mechanism.subject() {
         Some(Subject::Broker(_) | Subject::Run) => {
@@ -215,7 +215,7 @@ fn link_tables<T>(
 }
 
 pub(super) fn larger_disk(draft: &mut Draft<'_>) {
-    let config = &draft.run.spec.scenario.config;
+    let config = &draft.run.scenario().config;
     raise_brokers(draft, "disk-size", Unit::DiskBytes, &|it| {
         config.broker_host(it).disk.size
     });
@@ -223,7 +223,7 @@ pub(super) fn larger_disk(draft: &mut Draft<'_>) {
 
 /// Twice the smallest heap. The least that lasts for one run would say nothing about the next.
 pub(super) fn larger_heap(draft: &mut Draft<'_>) {
-    let config = &draft.run.spec.scenario.config;
+    let config = &draft.run.scenario().config;
     let size_of = |it| config.broker_host(it).heap.size;
     let Some(size) = draft.config.broker_indices().filter_map(size_of).min() else {
         return;

@@ -1,10 +1,10 @@
 //! Tests the verdicts on fixes, and their order.
 
 use super::*;
+use crate::experiment::replay::Budget;
 use crate::insight::diagnosis::triage::Class;
 use crate::remedy::Remedy;
 use crate::scenario::{Overrides, Source, open};
-use crate::session::replay::Budget;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 

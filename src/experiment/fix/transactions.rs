@@ -22,7 +22,7 @@ pub(super) fn exactly_once(draft: &mut Draft<'_>) {
     let sources = draft
         .groups
         .iter()
-        .flat_map(|&it| run.simulation.sources_of(it));
+        .flat_map(|&it| run.simulation().sources_of(it));
     draft.services = services_of(run, sources.map(|it| it.producer));
     draft.services.retain(|it| {
         it.config.client.transactional_id().is_none() && super::durability::has_idempotence(it)

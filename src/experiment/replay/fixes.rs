@@ -9,12 +9,12 @@ pub(super) mod verdict;
 use super::outcome::Leftover;
 use super::{Replayer, Variation};
 use crate::compact::Sort;
+use crate::experiment::effects::MeasuredChange;
+use crate::experiment::fix::Fix;
 use crate::insight::comparison::{Change, Measure};
 use crate::insight::diagnosis::triage::{Problem, ProblemHarm, Symptom};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
-use crate::session::effects::MeasuredChange;
-use crate::session::fix::Fix;
 use crate::sim::time::SimSpan;
 
 /// The most proposals that are tried for one problem.

@@ -46,7 +46,7 @@ pub(super) fn fit_batches(draft: &mut Draft<'_>) {
     let limits = draft
         .topics
         .iter()
-        .filter_map(|&it| draft.run.simulation.topic_settings(it));
+        .filter_map(|&it| draft.run.simulation().topic_settings(it));
     let Some(limit) = limits
         .map(|it| it.max_message_bytes.min(it.segment_bytes))
         .min()
@@ -189,7 +189,7 @@ pub(super) fn adaptive_partitioner(draft: &mut Draft<'_>) {
         if !java.version.at_least(3, 3) {
             draft.set(&format!("producer.{}", service.name), "version", "3.9");
         }
-        let mut sets = draft.run.spec.scenario.origin.overrides.set.clone();
+        let mut sets = draft.run.scenario().origin.overrides.set.clone();
         let known = sets.len();
         // With keys, the default partitioner would place the records differently.
         if service
@@ -224,7 +224,7 @@ pub(super) fn refresh_metadata(draft: &mut Draft<'_>) {
     let has_grown = draft.topics.iter().any(|&it| {
         draft
             .config
-            .has_grown(it, draft.run.simulation.partitions_of(it))
+            .has_grown(it, draft.run.simulation().partitions_of(it))
     });
     draft.each_service(|it| {
         let key = match it.config.client {

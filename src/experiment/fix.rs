@@ -17,8 +17,7 @@ mod throughput;
 mod timeouts;
 mod transactions;
 
-use super::Session;
-use super::faults::Fault;
+use crate::command::CommandProblem;
 use crate::compact::{Sort, push_new};
 use crate::insight::diagnosis::triage::{Class, Finding, ProblemHarm, Symptom, Triage};
 use crate::insight::diagnosis::warning::Warning;
@@ -28,6 +27,8 @@ use crate::remedy::{self, Approach, Remedy};
 use crate::scenario::Scenario;
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
+use crate::session::Session;
+use crate::session::faults::Fault;
 use crate::sim::fact::symptom::SymptomKind;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -213,6 +214,16 @@ impl Fix {
 }
 
 impl Session {
+    /// The same run from the start, with a fix.
+    pub(crate) fn what_if_fixed(&self, fix: &Fix) -> Result<Self, CommandProblem> {
+        let omitted = fix.omitted.iter().flat_map(|it| it.commands.clone());
+        self.what_if_changed(
+            &crate::scenario::lesson::overrides(&fix.changes),
+            omitted,
+            fix.settings(),
+        )
+    }
+
     /// Untested advice for one part of a finding: the first remedies that apply to its cause.
     pub(crate) fn advice(&self, finding: &Finding, part: usize, faults: &[Fault]) -> String {
         let harm = ProblemHarm::of(finding, part);
@@ -220,7 +231,7 @@ impl Session {
             return remedy::NONE_NEEDED.to_owned();
         }
         let mut remedies = Vec::new();
-        let proposals = self.proposals(&harm, &super::faults::behind(faults, &harm));
+        let proposals = self.proposals(&harm, &crate::session::faults::behind(faults, &harm));
         // A tuning hint gets no replay that would give its values.
         if let Some(hint) = proposals
             .first()
@@ -248,7 +259,7 @@ impl Session {
 
     /// [`Session::advice`] for a warning.
     pub(crate) fn advice_for(&self, warning: &Warning) -> Option<String> {
-        let triage = Triage::of(&self.simulation, &self.insight, None);
+        let triage = Triage::of(self.simulation(), self.insight(), None);
         let finding = triage
             .findings
             .iter()
@@ -300,7 +311,7 @@ impl Session {
         let mut repairs = operations::repairs(self, causes);
         // A topic may grow as long as no key moves.
         if mechanisms.contains(&Mechanism::StaleMetadata)
-            && self.insight.curves.keys.shares.is_empty()
+            && self.insight().curves.keys.shares.is_empty()
         {
             repairs.retain(|it| it.remedies != [Remedy::KeepPartitions]);
         }

@@ -2,10 +2,10 @@
 
 use super::Replayer;
 use super::fixes::verdict::EFFECT;
+use crate::experiment::fix::Fix;
 use crate::insight::diagnosis::triage::{Amounts, ProblemHarm, Symptom};
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
-use crate::session::fix::Fix;
 
 /// Ends a replay once it can help with none of some problems. The default never does.
 #[derive(Clone, Default)]
@@ -31,7 +31,9 @@ impl Cutoff {
 
     pub(super) fn is_reached(&self, replay: &Session) -> bool {
         let is_missed = |it: &Target| {
-            let least = it.symptom.lower_bound(&replay.simulation, &replay.insight);
+            let least = it
+                .symptom
+                .lower_bound(replay.simulation(), replay.insight());
             (it.amount.saturating_sub(least) as f64) < (1.0 - EFFECT) * it.addressed as f64
         };
         !self.0.is_empty() && self.0.iter().all(is_missed)

@@ -26,7 +26,7 @@ const IMPATIENT_MS: u64 = 10_000;
 /// end, the fault lasts as long as its victims were late.
 pub(super) fn outage_ms(draft: &Draft<'_>) -> u64 {
     let part = draft.part;
-    let latencies = &draft.run.insight.latency().by_record;
+    let latencies = &draft.run.insight().latency().by_record;
     let last = part
         .producers()
         .filter_map(|it| latencies.producer(it)?.last_late)
@@ -105,7 +105,7 @@ pub(super) fn larger_buffer(draft: &mut Draft<'_>) {
             .loads
             .iter()
             .any(|it| it.records_max.is_none());
-        if is_endless && draft.run.simulation.is_unpaced(service.first) {
+        if is_endless && draft.run.simulation().is_unpaced(service.first) {
             continue;
         }
 
@@ -136,7 +136,7 @@ pub(super) fn larger_buffer(draft: &mut Draft<'_>) {
 
 /// For a Java client that has dropped its metadata during a fault.
 pub(super) fn keep_metadata(draft: &mut Draft<'_>) {
-    let mut entries = draft.run.insight.log().entries();
+    let mut entries = draft.run.insight().log().entries();
     let has_dropped = entries.any(|entry| {
         matches!(entry.first.fact, Fact::Rebootstrapped { producer }
             if draft.part.producers().any(|it| it == producer))
@@ -167,7 +167,7 @@ pub(super) fn longer_block(draft: &mut Draft<'_>) {
     let exists = draft
         .topics
         .iter()
-        .all(|&it| draft.run.simulation.partitions_of(it) > 0);
+        .all(|&it| draft.run.simulation().partitions_of(it) > 0);
     draft.clients(|client| {
         setting(
             exists && client.java()?.max_block_ms < outage,
@@ -219,7 +219,7 @@ pub(super) fn faster_isr_shrink(draft: &mut Draft<'_>) {
 }
 
 pub(super) fn close_idle(draft: &mut Draft<'_>) {
-    let config = &draft.run.spec.scenario.config;
+    let config = &draft.run.scenario().config;
     let steps = config.timeline.iter().flat_map(|(_, it)| &it.commands);
     let added = steps.filter_map(|step| match *step {
         Command::IdleTimeout(_, _, timeout) => timeout,

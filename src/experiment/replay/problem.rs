@@ -7,13 +7,13 @@ use super::findings::Examined;
 use super::fixes::{FixVerdict, Trial};
 use super::{ESSENTIAL_EVENTS, Replayer, Variation};
 use crate::compact::push_new;
+use crate::experiment::fix::Fix;
 use crate::insight::diagnosis::triage::{
     Class, Finding, Problem, ProblemHarm, Symptom, SymptomPart,
 };
 use crate::insight::diagnosis::why::Explanation;
 use crate::remedy::{Approach, Remedy};
 use crate::session::faults::{self, Fault};
-use crate::session::fix::Fix;
 
 /// A fault has only made a limit worse if at least 1/N of the harm remains without it.
 const PARTS: u64 = 4;

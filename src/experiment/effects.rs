@@ -4,13 +4,13 @@
 
 use std::cell::LazyCell;
 
-use super::Session;
 use crate::compact::Sort;
 use crate::insight::comparison::{Change, Measure, Summary, brief_changes, fix_changes};
 use crate::insight::diagnosis::triage::{Amounts, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::verdict::expect::judge::gauge::Gauge;
+use crate::session::Session;
 use crate::text::number;
 use crate::text::strings::escaped;
 

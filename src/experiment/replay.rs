@@ -9,7 +9,7 @@ pub(crate) mod causes;
 pub(crate) mod chains;
 pub(crate) mod findings;
 pub(crate) mod fixes;
-pub(super) mod lookahead;
+mod lookahead;
 pub(crate) mod offers;
 mod outcome;
 pub(crate) mod outlook;
@@ -22,16 +22,16 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::str::FromStr;
 
-use super::faults::Fault;
-use super::snapshot::Effort;
-use super::until::Stride;
-use super::{Memory, Session};
 use crate::compact::Sort;
 use crate::insight::diagnosis::triage::{Symptom, Triage};
 use crate::insight::run_summary::RunSummary;
 use crate::os::interrupt;
 use crate::os::task::{Task, cores};
 use crate::scenario::Scenario;
+use crate::session::faults::Fault;
+use crate::session::snapshot::Effort;
+use crate::session::until::Stride;
+use crate::session::{Memory, Session};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use outcome::ReplayOutcome;
@@ -299,7 +299,7 @@ impl<'a> Replayer<'a> {
         let share = share.saturating_sub(self.spent - spent);
         session.reduce_to_replay();
         if variation.seed > 0 {
-            session.insight.stop_diagnosing();
+            session.insight().stop_diagnosing();
         }
         for &fault in &variation.omitted {
             session.omit(&self.faults[fault].commands);
@@ -324,7 +324,7 @@ impl<'a> Replayer<'a> {
     }
 
     fn open(&self, variation: &Variation) -> Result<Session, Skipped> {
-        let spec = &self.run.spec;
+        let spec = self.run.spec();
         let mut scenario = match &variation.overrides[..] {
             [] => Scenario::clone(&spec.scenario),
             sets => spec
@@ -342,7 +342,7 @@ impl<'a> Replayer<'a> {
     }
 
     fn seed(&self, offset: u64) -> u64 {
-        self.run.spec.scenario.config.seed.wrapping_add(offset)
+        self.run.scenario().config.seed.wrapping_add(offset)
     }
 
     /// A copy of the run from before any event at time `at`.
@@ -365,14 +365,6 @@ impl<'a> Replayer<'a> {
             }
         }
         Ok(session)
-    }
-}
-
-impl Session {
-    /// Leaves out the work that no [`ReplayOutcome`] depends on.
-    fn reduce_to_replay(&mut self) {
-        self.insight.reduce_to_replay();
-        self.rehearsal = None;
     }
 }
 

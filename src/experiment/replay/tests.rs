@@ -16,7 +16,7 @@ fn finished(mut run: Session) -> Session {
 
 /// Everything that an [`ReplayOutcome`] is made from.
 fn analysis(run: &Session) -> String {
-    let insight = &run.insight;
+    let insight = run.insight();
     let summary = run.run_summary();
     let triage = &summary.triage;
     let faults = run.suspect_faults();
@@ -41,7 +41,11 @@ fn check_shortcuts(name: &str) -> usize {
     reduced.reduce_to_replay();
     let exceeds_final_amount = |replay: &Session| {
         let mut findings = triage.findings.iter();
-        findings.any(|it| it.amount < it.symptom.lower_bound(&replay.simulation, &replay.insight))
+        findings.any(|it| {
+            it.amount
+                < it.symptom
+                    .lower_bound(replay.simulation(), replay.insight())
+        })
     };
     reduced
         .advance_until("", SimTime::NEVER, Stride::Samples, &exceeds_final_amount)

@@ -3,6 +3,7 @@
 use std::cell::LazyCell;
 
 use super::Variation;
+use crate::experiment::fix::Fix;
 use crate::insight::comparison::{Measure, Summary};
 use crate::insight::diagnosis::triage::{
     Amounts, Class, Finding, ProblemHarm, Symptom, SymptomPart, Triage,
@@ -12,7 +13,6 @@ use crate::insight::diagnosis::why::Diagnosis;
 use crate::insight::measurement::trend::recorder::Buffered;
 use crate::insight::run_summary::RunSummary;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
-use crate::session::fix::Fix;
 use crate::session::{Session, faults};
 use crate::sim::ids::ProducerIndex;
 
@@ -47,10 +47,10 @@ impl ReplayOutcome {
     pub(super) fn of(session: &Session, triage: &Triage, measures: Summary) -> Self {
         let insight = session.insight();
         let peak = |producer| insight.curves.producers.get(&producer).map(|it| it.peak);
-        let producers = session.simulation.config().producer_indices();
+        let producers = session.simulation().config().producer_indices();
         Self {
             peaks: producers.map(|it| peak(it).unwrap_or_default()).collect(),
-            unrolled: session.simulation.brokers_to_roll(),
+            unrolled: session.simulation().brokers_to_roll(),
             amounts: triage.amounts.clone(),
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),

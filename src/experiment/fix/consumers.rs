@@ -91,7 +91,7 @@ pub(super) fn more_consumers(draft: &mut Draft<'_>) {
     if draft
         .groups
         .iter()
-        .any(|&it| draft.run.simulation.sources_of(it).next().is_some())
+        .any(|&it| draft.run.simulation().sources_of(it).next().is_some())
     {
         draft.advise();
     }
@@ -147,7 +147,7 @@ pub(super) fn faster_consumers(draft: &mut Draft<'_>) {
             draft.raise(&table, "rate", Unit::RecordsPerSecond, rate);
         }
     }
-    let simulation = &draft.run.simulation;
+    let simulation = draft.run.simulation();
     for service in services_of(
         draft.run,
         simulation.sources_of(group).map(|it| it.producer),
@@ -198,8 +198,8 @@ pub(super) fn static_membership(draft: &mut Draft<'_>) {
         return;
     }
 
-    let consumers = &draft.run.simulation.config().consumers;
-    let simulation = &draft.run.simulation;
+    let consumers = &draft.run.simulation().config().consumers;
+    let simulation = draft.run.simulation();
     draft.groups.retain(|&group| {
         simulation
             .members_of(group)
@@ -232,7 +232,7 @@ pub(super) fn commit_offsets_sooner(draft: &mut Draft<'_>) {
 
 pub(super) fn shorter_session(draft: &mut Draft<'_>) {
     // Another member must be there to take over.
-    let simulation = &draft.run.simulation;
+    let simulation = draft.run.simulation();
     draft
         .groups
         .retain(|&it| simulation.members_of(it).count() > 1);

@@ -43,7 +43,7 @@ impl Entry<'_> {
 
 /// In time order, without those that the run leaves out.
 fn entries(run: &Session) -> Vec<Entry<'_>> {
-    let scenario = &run.spec.scenario;
+    let scenario = run.scenario();
     let mut written: Vec<_> = (1..).zip(scenario.document.timeline()).collect();
     written.stable_sort_by_key(|&(_, (at, _))| at);
     let all = written.into_iter().zip(&scenario.config.timeline).map(
@@ -54,7 +54,7 @@ fn entries(run: &Session) -> Vec<Entry<'_>> {
             operation,
         },
     );
-    all.filter(|it| !run.spec.omits(it.at, it.operation))
+    all.filter(|it| !run.spec().omits(it.at, it.operation))
         .collect()
 }
 
@@ -125,7 +125,7 @@ pub(super) fn rolled(run: &Session, causes: &[&Fault]) -> Option<Fix> {
         let ids = operation
             .commands
             .iter()
-            .map(|it| Some(names::broker(run.simulation.config(), id_of(it)?)));
+            .map(|it| Some(names::broker(run.simulation().config(), id_of(it)?)));
         ids.collect()
     };
     let mut fix = Fix {
@@ -141,7 +141,7 @@ pub(super) fn rolled(run: &Session, causes: &[&Fault]) -> Option<Fix> {
         };
         is_cause |= causes.iter().any(|it| entry.is_in(it));
         restarts += ids.len();
-        let is_all = ids.len() == run.simulation.config().brokers.len();
+        let is_all = ids.len() == run.simulation().config().brokers.len();
         let line = format!(
             "broker restart {} --roll",
             if is_all {
@@ -303,7 +303,7 @@ pub(super) fn grant_access(draft: &mut Draft<'_>) {
     let denied = ClientIndex::all(draft.config).flat_map(|it| {
         draft
             .run
-            .simulation
+            .simulation()
             .symptoms(SymptomKind::AuthorizationFailed, Some(it))
     });
     let mut tables = SortedSet::new();
@@ -340,7 +340,7 @@ pub(super) fn grant_access(draft: &mut Draft<'_>) {
 
 pub(super) fn create_topic(draft: &mut Draft<'_>) {
     for topic in draft.topics.clone() {
-        if draft.existing(topic).is_none() && draft.run.simulation.partitions_of(topic) == 0 {
+        if draft.existing(topic).is_none() && draft.run.simulation().partitions_of(topic) == 0 {
             let name = &draft.config.topics[topic.index()].name;
             draft.put(format!("topic.{}", quoted(name)), "{}");
             draft.put(

@@ -6,53 +6,62 @@ use super::findings::Findings;
 use super::{Budget, RUN_EVENTS_MAX, advance, exceeds};
 use crate::insight::verdict::caveat::Caveat;
 use crate::os::task::Task;
-use crate::session::background::Job;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 
-pub(in crate::session) struct Lookahead {
-    /// It returns nothing for a run that is too large to be replayed.
-    task: Option<Task<Option<Findings>>>,
-    findings: Option<Findings>,
+#[derive(Default)]
+enum Lookahead {
+    #[default]
+    NotStarted,
+    Running(Task<Option<Findings>>),
+    /// It has nothing for a run that is too large to be replayed.
+    Done(Option<Box<Findings>>),
+}
+
+impl Lookahead {
+    fn findings(&self) -> Option<&Findings> {
+        match self {
+            Self::Done(findings) => findings.as_deref(),
+            Self::NotStarted | Self::Running(_) => None,
+        }
+    }
+
+    fn wait(&mut self) -> Option<Findings> {
+        *self = match std::mem::take(self) {
+            Self::Running(task) => Self::Done(task.wait().ok().flatten().map(Box::new)),
+            other => other,
+        };
+        self.findings().cloned()
+    }
 }
 
 impl Session {
     /// Plays the run to its end and tests its findings in the background, unless that has begun.
     pub(crate) fn look_ahead(&self) {
-        self.lookahead.of(&self.spec).get_or_insert_with(|| {
-            let spec = self.spec.clone();
-            let task = Task::start(move || {
+        self.with_attached(|lookahead: &mut Lookahead| {
+            if !matches!(lookahead, Lookahead::NotStarted) {
+                return;
+            }
+            let spec = self.spec().clone();
+            *lookahead = Lookahead::Running(Task::start(move || {
                 let mut run = Self::start(spec, Memory::ForwardsOnly);
                 advance(&mut run, SimTime::NEVER, &exceeds(RUN_EVENTS_MAX)).ok()?;
                 Some(Findings::of(&run, Budget::Automatic))
-            });
-            Job {
-                spec: self.spec.clone(),
-                work: Lookahead {
-                    task: Some(task),
-                    findings: None,
-                },
-            }
+            }));
         });
     }
 
     /// [`Session::caveats`], with those of the continued run once the end card has waited for it.
     pub(crate) fn known_caveats(&self) -> Vec<Caveat> {
-        let job = self.lookahead.of(&self.spec);
-        match job.as_ref().and_then(|it| it.work.findings.as_ref()) {
+        self.with_attached(|lookahead: &mut Lookahead| match lookahead.findings() {
             Some(findings) if self.is_over() => findings.outlook.caveats(self),
             _ => self.caveats(),
-        }
+        })
     }
 
     /// The findings of this finished run, tested within the automatic budget.
     pub(crate) fn tested_findings(&self) -> Findings {
-        let ready = self.lookahead.of(&self.spec).as_mut().and_then(|job| {
-            if let Some(task) = job.work.task.take() {
-                job.work.findings = task.wait().ok()?;
-            }
-            job.work.findings.clone()
-        });
+        let ready = self.with_attached(Lookahead::wait);
         ready.unwrap_or_else(|| Findings::of(self, Budget::Automatic))
     }
 }
@@ -73,16 +82,11 @@ mod tests {
         run.look_ahead();
         run.run_to("", SimTime::from_millis(30_000)).unwrap();
         run.command("link cut * 2").unwrap();
-        assert!(run.lookahead.of(&run.spec).is_none());
+        assert!(run.with_attached(|it: &mut Lookahead| matches!(it, Lookahead::NotStarted)));
         run.look_ahead();
         run.run_to("", SimTime::NEVER).unwrap();
         let [ahead, direct] = [run.tested_findings(), Findings::of(&run, Budget::Automatic)];
-        assert!(
-            run.lookahead
-                .of(&run.spec)
-                .as_ref()
-                .is_some_and(|it| it.work.findings.is_some())
-        );
+        assert!(run.with_attached(|it: &mut Lookahead| it.findings().is_some()));
         assert_eq!(format!("{ahead:?}"), format!("{direct:?}"));
     }
 }
