@@ -3,7 +3,7 @@
 //! A scenario describes brokers, topics, clients and faults. The engine runs it in simulated time,
 //! and the same scenario, seed and commands always give the same result.
 //!
-//! # Recommended API
+//! # Supported API
 //!
 //! | Step | Item |
 //! |---|---|
@@ -30,8 +30,8 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! The other public modules are internal, and docs.rs hides them. Programs that use them keep
-//! working, and `cargo doc` lists them. `docs/dev/architecture.md` describes the layers.
+//! Only the items in this documentation are supported. Hidden ones serve kdrill's own binary, tests
+//! and benchmarks, and can change in any release.
 
 #[doc(hidden)]
 pub mod app;

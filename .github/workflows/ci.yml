@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with:
-          # The API check and the Python lints read released commits.
+          # The Python lints read the first release.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-python@v5

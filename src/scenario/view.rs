@@ -45,7 +45,6 @@ pub(crate) const CHARTED_MAX: usize = 12;
 
 /// The opening view of a scenario. All names have been validated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct View {
     /// The pane layout.
     pub preset: Option<String>,

@@ -288,7 +288,7 @@ fn ledger(run: &Observed) -> Option<Broken> {
     }
 }
 
-/// The key of duplicates in [`super::Verdict::fates`], on which library users match.
+/// The key of duplicates in [`super::Verdict::fates`], as results files store it.
 pub(super) const DUPLICATES_KEY: &str = "copies too many";
 
 /// Record counts by outcome.

@@ -66,7 +66,7 @@ pub(super) fn import(
             (!is_expected).then(|| about(&format!("read as {}{client}", imported.format)).routine())
         }
     };
-    // Not an error either, because released scenarios may have such a client.
+    // Not an error either, because stored scenarios may have such a client.
     if let Some(why) = &imported.refusal {
         world
             .diagnostics

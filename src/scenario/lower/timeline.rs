@@ -109,19 +109,19 @@ fn check_deploys(
     actions.stable_sort_by_key(|(at, ..)| *at);
     let mut state = config.clone();
     // The settings after a rollback are known only to the run, which checks later deploys.
-    let mut released = Vec::new();
+    let mut deployed = Vec::new();
     let mut rolled_back = Vec::new();
     for (_, action, span) in actions {
         for deploy in action.client_changes() {
             let overlaps = |it: &Target| it.within(&deploy.target).is_some();
             if deploy.rollback.is_some() {
-                if !released.iter().any(overlaps) {
+                if !deployed.iter().any(overlaps) {
                     world.problem(Problem::new(Rollback::NO_HISTORY).at(span, ""));
                 }
                 rolled_back.push(deploy.target);
                 continue;
             }
-            released.extend((!deploy.only_scales()).then(|| deploy.target.clone()));
+            deployed.extend((!deploy.only_scales()).then(|| deploy.target.clone()));
             if rolled_back.iter().any(overlaps) {
                 continue;
             }

@@ -22,13 +22,13 @@ pub(crate) use super::operations::NO_AUTHORIZER;
 pub(crate) const MOUNT_POINT: &str = "/var/lib/kafka";
 /// A broker's `log.dirs` is this and its id.
 pub(crate) const LOG_DIR: &str = "/var/lib/kafka/kafka-logs-";
-/// The log directory of earlier releases, which saved scripts still name.
-const RELEASED_LOG_DIR: &str = "/tmp/kafka-logs-";
+/// Kafka's default log directory, which stored scripts name.
+const DEFAULT_LOG_DIR: &str = "/tmp/kafka-logs-";
 
 /// The rest of a path in a broker's log directory, beginning with the broker's id.
 pub(crate) fn in_log_dir(path: &str) -> Option<&str> {
     path.strip_prefix(LOG_DIR)
-        .or_else(|| path.strip_prefix(RELEASED_LOG_DIR))
+        .or_else(|| path.strip_prefix(DEFAULT_LOG_DIR))
 }
 
 /// Shares of recent time, from 0 to about 1.

@@ -255,7 +255,6 @@ mod tests {
         let load = Start::Run(Box::new(session.clone())).loader();
         let mut run = Run::new(session, Settings::default(), Speed::REAL, Origin::Picker);
 
-        // `Scenario` cannot hold a view.
         std::fs::write(&path, "extends = 'full-buffer'\nview.focus = 'ledger'").unwrap();
         run.handle(Msg::Restart, &|name| {
             load(name).inspect(|_| std::fs::remove_file(&path).unwrap())
