@@ -48,7 +48,7 @@ use std::any::Any;
 use std::sync::Arc;
 
 use crate::command::tools::{ToolOutput, output};
-use crate::command::{self, CommandProblem, Names, Problem, Reply, completed};
+use crate::command::{self, Names, Problem, Reply, completed};
 use crate::insight::Insight;
 use crate::insight::measurement::accounts::Accounts;
 use crate::insight::observation::events::action;
@@ -377,7 +377,7 @@ impl Session {
 
         if let Some(expanded) = command::expand_set(line, &self.names)? {
             return self.execute(&expanded).map_err(|mut problem| {
-                problem.detail.range = 0..line.len();
+                problem.range = 0..line.len();
                 problem
             });
         }
@@ -416,14 +416,14 @@ impl Session {
         output: Option<ToolOutput>,
         bootstrap: command::Bootstrap,
         line: &str,
-    ) -> Result<Reply, CommandProblem> {
+    ) -> Result<Reply, Problem> {
         let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation);
         let reply = match (reply, operation.command().or(operation.burst())) {
             (Some(reply), _) if !self.undoes_pending_deploy(&operation) => reply,
             (_, Some(command)) => self.reply(command, line).map(Reply::from),
             (_, None) => Ok(line.to_owned().into()),
         };
-        interrupt::check().map_err(|it| CommandProblem::new(it.to_string(), 0..line.len()))?;
+        interrupt::check().map_err(|it| Problem::new(it.to_string(), 0..line.len()))?;
 
         let meanings = operation.meanings(self.simulation.config());
         let is_read = !meanings.iter().any(Meaning::is_change);
@@ -481,7 +481,7 @@ impl Session {
     // === Internals ===
 
     /// The reply to a command that has no tool output of its own.
-    fn reply(&self, command: &Command, line: &str) -> Result<String, CommandProblem> {
+    fn reply(&self, command: &Command, line: &str) -> Result<String, Problem> {
         let simulation = &self.simulation;
         if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
             let earlier = self.journal()[..self.given]
@@ -490,14 +490,14 @@ impl Session {
             simulation
                 .config()
                 .check_buffer_limit(earlier.chain([command]))
-                .map_err(|why| CommandProblem::new(why, 0..line.len()))?;
+                .map_err(|why| Problem::new(why, 0..line.len()))?;
         }
 
         match command {
             Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),
             Command::Follow { key, record } => {
                 let trace = self.insight.follow(simulation, key, *record);
-                trace.map_err(|text| CommandProblem::on_line(text, line))
+                trace.map_err(|text| Problem::on_line(text, line))
             }
             // These print nothing on success.
             &Command::AddPartitions { topic, partitions } => simulation

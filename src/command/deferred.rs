@@ -7,7 +7,7 @@ use super::grammar::Lasting;
 use super::mentions::{self, NameKind};
 use super::names::Names;
 use super::parse::{Binding, Parsed, Resolver, parse_action, resolve};
-use super::problem::{CommandProblem, Problem};
+use super::problem::Problem;
 use crate::secrets::masked;
 use crate::sim::Simulation;
 use crate::sim::command::Command;
@@ -51,7 +51,7 @@ impl Resolver<'_> {
 
 /// Parses a line of a timeline for real clients, which may create the topics, consumer groups and
 /// transactional ids that it names.
-pub(crate) fn parse_served_action(line: &str, names: &Names) -> Result<Operation, CommandProblem> {
+pub(crate) fn parse_served_action(line: &str, names: &Names) -> Result<Operation, Problem> {
     let known = parse_action(line, names);
     let mentions = mentions::in_command(line, 0..line.len());
     let is_complete = known
@@ -90,7 +90,7 @@ fn unknown_fenced_id<'a>(operation: &'a Operation, names: &Names) -> Option<&'a 
 fn resolve_now(line: &str, cluster: &Simulation) -> Result<Operation, String> {
     let names = Names::current(cluster);
     let invocation = resolve(line, &names, Binding::Now(cluster));
-    let parsed = invocation.map_err(|problem| problem.detail.message)?.parsed;
+    let parsed = invocation.map_err(|problem| problem.message)?.parsed;
     let Parsed::Operation(operation, _) = parsed else {
         return Err("it has nothing to change".to_owned());
     };

@@ -2,7 +2,7 @@
 
 use super::pipe::{self, Grep};
 use super::words::{self, Word};
-use super::{COMPLETIONS_MAX, CommandProblem, Names};
+use super::{COMPLETIONS_MAX, Names, Problem};
 use crate::sim::config::Peer;
 use crate::text::strings::nearest;
 
@@ -22,9 +22,9 @@ pub(crate) struct LogsCommand {
 }
 
 /// Parses a line that starts with `logs`.
-pub(crate) fn parse(line: &str, names: &Names) -> Result<LogsCommand, CommandProblem> {
+pub(crate) fn parse(line: &str, names: &Names) -> Result<LogsCommand, Problem> {
     let (line, greps) = pipe::split(line)?;
-    let words = words::split(line).map_err(|it| CommandProblem::new("unclosed quote", it.range))?;
+    let words = words::split(line).map_err(|it| Problem::new("unclosed quote", it.range))?;
     let mut command = LogsCommand {
         greps,
         ..LogsCommand::default()
@@ -32,7 +32,7 @@ pub(crate) fn parse(line: &str, names: &Names) -> Result<LogsCommand, CommandPro
     let mut words = words.iter().skip(1);
     let mut name = Vec::new();
     while let Some(word) = words.next() {
-        let problem = |text: &str| CommandProblem::new(text, word.range.clone()).hint(USAGE);
+        let problem = |text: &str| Problem::new(text, word.range.clone()).hint(USAGE);
         let count = match word.text.as_str() {
             "-f" | "--follow" => {
                 command.follows = true;
@@ -61,7 +61,7 @@ pub(crate) fn parse(line: &str, names: &Names) -> Result<LogsCommand, CommandPro
     Ok(command)
 }
 
-fn source(words: &[&Word], names: &Names) -> Result<Peer, CommandProblem> {
+fn source(words: &[&Word], names: &Names) -> Result<Peer, Problem> {
     let texts: Vec<_> = words.iter().map(|it| it.text.as_str()).collect();
     let broker = |id| names.broker(id).map(Peer::Broker);
     let member = |name| {
@@ -85,8 +85,7 @@ fn source(words: &[&Word], names: &Names) -> Result<Peer, CommandProblem> {
         let known = sources(names).collect::<Vec<_>>();
         let range = words[0].range.start..words[words.len() - 1].range.end;
         let near = nearest(&name, known.iter().map(String::as_str)).filter(|_| words.len() == 1);
-        CommandProblem::new(format!("no process named `{name}`"), range)
-            .maybe(near, || USAGE.to_owned())
+        Problem::new(format!("no process named `{name}`"), range).maybe(near, || USAGE.to_owned())
     })
 }
 

@@ -20,7 +20,7 @@ use super::grammar::{
     TopicVerb, Verb,
 };
 use super::names::Names;
-use super::problem::{CommandProblem, Problem};
+use super::problem::Problem;
 use super::reference::usage;
 use super::roles::{Roles, is_role};
 use super::setting;
@@ -86,12 +86,12 @@ impl From<Command> for Parsed {
 }
 
 /// Parses one line of a timeline.
-pub fn parse_action(line: &str, names: &Names) -> Result<Operation, CommandProblem> {
+pub fn parse_action(line: &str, names: &Names) -> Result<Operation, Problem> {
     match parse_line(line, names)? {
         Parsed::Operation(action, _) => Ok(action),
         Parsed::Query(query) => {
             let message = format!("`{}` is only available at the prompt", query.line(names));
-            Err(CommandProblem::new(message, 0..line.len()))
+            Err(Problem::new(message, 0..line.len()))
         }
     }
 }
@@ -116,7 +116,7 @@ pub(super) fn resolve(
     binding: Binding<'_>,
 ) -> Result<Invocation, Problem> {
     resolve_unmasked(line, names, binding).map_err(|mut problem| {
-        problem.detail.message = Secrets::default().mask_error(&problem.detail.message, line);
+        problem.message = Secrets::default().mask_error(&problem.message, line);
         problem
     })
 }

@@ -1,6 +1,6 @@
 //! Minimal `| grep` filtering of a command's output. Patterns are fixed strings, as with `grep -F`.
 
-use super::problem::CommandProblem;
+use super::problem::Problem;
 use super::words::{self, Word};
 
 /// One `| grep [-i] [-v] TEXT`.
@@ -12,7 +12,7 @@ pub struct Grep {
 }
 
 /// Splits a line into its command and the greps that filter the output.
-pub fn split(line: &str) -> Result<(&str, Vec<Grep>), CommandProblem> {
+pub fn split(line: &str) -> Result<(&str, Vec<Grep>), Problem> {
     // An unclosed quote is reported by the command's parser.
     let words = words::split(line).unwrap_or_default();
     let is_bar = |word: &Word| line.get(word.range.clone()) == Some("|");
@@ -22,7 +22,7 @@ pub fn split(line: &str) -> Result<(&str, Vec<Grep>), CommandProblem> {
         .map_or(line.len(), |bar| bar.range.start);
     let greps: Option<Vec<Grep>> = words.split(is_bar).skip(1).map(Grep::of).collect();
     let problem = || {
-        CommandProblem::new("only grep is supported after `|`", end..line.len())
+        Problem::new("only grep is supported after `|`", end..line.len())
             .hint("usage: | grep [-i] [-v] TEXT (a fixed string, not a regular expression)")
     };
     Ok((line[..end].trim_end(), greps.ok_or_else(problem)?))

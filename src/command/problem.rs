@@ -7,62 +7,14 @@ use crate::text::strings::escaped;
 
 /// An error in a command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CommandProblem {
+pub struct Problem {
     /// The error message, in lower case and without a full stop.
     pub message: String,
     /// A suggested fix, if there is one.
     pub hint: Option<String>,
     /// The byte range of the error in the line; empty at the end if something is missing.
     pub range: Range<usize>,
-}
-
-impl CommandProblem {
-    pub(crate) fn new(message: impl AsRef<str>, range: Range<usize>) -> Self {
-        Self {
-            message: escaped(message.as_ref()),
-            hint: None,
-            range,
-        }
-    }
-
-    /// A problem with the whole of `line`.
-    pub(crate) fn on_line(message: impl AsRef<str>, line: &str) -> Self {
-        Self::new(message, 0..line.trim_end().len())
-    }
-
-    #[must_use]
-    pub(crate) fn hint(mut self, hint: impl AsRef<str>) -> Self {
-        self.hint = Some(escaped(hint.as_ref()));
-        self
-    }
-
-    /// Adds a "did you mean …" hint for `nearest`, or else the hint from `otherwise`.
-    #[must_use]
-    pub(crate) fn maybe(self, nearest: Option<&str>, otherwise: impl FnOnce() -> String) -> Self {
-        match nearest {
-            Some(word) => self.hint(format!("did you mean `{word}`?")),
-            None => self.hint(otherwise()),
-        }
-    }
-}
-
-impl fmt::Display for CommandProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)?;
-        match &self.hint {
-            Some(hint) => write!(f, "\n{hint}"),
-            None => Ok(()),
-        }
-    }
-}
-
-impl std::error::Error for CommandProblem {}
-
-/// A [`CommandProblem`] with its kind, which is set where it is raised.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Problem {
     pub(crate) kind: Kind,
-    pub(crate) detail: CommandProblem,
     pub(crate) missing: Option<Missing>,
 }
 
@@ -103,8 +55,24 @@ pub(crate) enum Resembles {
 }
 
 impl Problem {
+    /// A problem of the kind [`Kind::Failed`].
     pub(crate) fn new(message: impl AsRef<str>, range: Range<usize>) -> Self {
-        CommandProblem::new(message, range).into()
+        Self {
+            message: escaped(message.as_ref()),
+            hint: None,
+            range,
+            kind: Kind::Failed,
+            missing: None,
+        }
+    }
+
+    /// A problem with the whole of `line`.
+    pub(crate) fn on_line(message: impl AsRef<str>, line: &str) -> Self {
+        Self::new(message, 0..line.trim_end().len())
+    }
+
+    pub(crate) fn unsupported(message: impl AsRef<str>, range: Range<usize>) -> Self {
+        Self::new(message, range).of_kind(Kind::Unsupported)
     }
 
     #[must_use]
@@ -118,56 +86,60 @@ impl Problem {
         self
     }
 
-    pub(crate) fn rejected(detail: CommandProblem) -> Self {
-        Self::from(detail).of_kind(Kind::Rejected)
+    #[must_use]
+    pub(crate) fn rejected(self) -> Self {
+        self.of_kind(Kind::Rejected)
     }
 
     /// Replaces the message with the real tool's, unless the error is a limitation of kdrill.
     #[must_use]
     pub(crate) fn saying(mut self, message: &str) -> Self {
         if self.kind != Kind::Unsupported {
-            self.detail.message = escaped(message);
+            self.message = escaped(message);
         }
         self
-    }
-
-    pub(crate) fn unsupported(message: impl AsRef<str>, range: Range<usize>) -> Self {
-        Self::new(message, range).of_kind(Kind::Unsupported)
     }
 
     #[must_use]
     pub(crate) fn hint(mut self, hint: impl AsRef<str>) -> Self {
-        self.detail = self.detail.hint(hint);
+        self.hint = Some(escaped(hint.as_ref()));
         self
     }
 
+    /// Adds a "did you mean …" hint for `nearest`, or else the hint from `otherwise`.
     #[must_use]
-    pub(crate) fn maybe(mut self, nearest: Option<&str>, or: impl FnOnce() -> String) -> Self {
-        self.detail = self.detail.maybe(nearest, or);
-        self
+    pub(crate) fn maybe(self, nearest: Option<&str>, otherwise: impl FnOnce() -> String) -> Self {
+        match nearest {
+            Some(word) => self.hint(format!("did you mean `{word}`?")),
+            None => self.hint(otherwise()),
+        }
     }
-}
 
-impl From<CommandProblem> for Problem {
-    fn from(detail: CommandProblem) -> Self {
-        let kind = Kind::Failed;
-        Self {
-            kind,
-            detail,
-            missing: None,
+    /// The message, marked if the command is outdated.
+    pub fn headline(&self) -> String {
+        format!("{}{}", self.mark(), self.message)
+    }
+
+    /// The message and the hint, for a report that names the kind itself.
+    pub(crate) fn description(&self) -> String {
+        match &self.hint {
+            Some(hint) => format!("{}\n{hint}", self.message),
+            None => self.message.clone(),
+        }
+    }
+
+    const fn mark(&self) -> &'static str {
+        match self.kind {
+            Kind::Outdated => "outdated: ",
+            _ => "",
         }
     }
 }
 
-impl From<Problem> for CommandProblem {
-    fn from(
-        Problem {
-            kind, mut detail, ..
-        }: Problem,
-    ) -> Self {
-        if kind == Kind::Outdated {
-            detail.message.insert_str(0, "outdated: ");
-        }
-        detail
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.mark(), self.description())
     }
 }
+
+impl std::error::Error for Problem {}

@@ -10,7 +10,7 @@ pub(crate) mod table;
 #[cfg(test)]
 mod tests;
 
-use super::{CommandProblem, Names};
+use super::{Names, Problem};
 use crate::text::strings::{listed, nearest};
 use table::{Line, SHELL, SessionCommand, WORDS};
 
@@ -51,7 +51,7 @@ pub(crate) enum Arguments {
     Causes,
 }
 
-type Parse<T> = fn(&str, &Names) -> Result<T, CommandProblem>;
+type Parse<T> = fn(&str, &Names) -> Result<T, Problem>;
 
 enum Parser {
     /// The word takes no arguments.
@@ -122,13 +122,13 @@ impl Word {
     }
 
     /// The error for using the word in `line`, unless it exists in the `active` modes.
-    fn unavailable(&self, line: &str, active: &[Mode]) -> Option<CommandProblem> {
+    fn unavailable(&self, line: &str, active: &[Mode]) -> Option<Problem> {
         if self.exists_in(active) {
             return None;
         }
         let modes: Vec<_> = self.modes.iter().map(|mode| mode.name()).collect();
         let message = format!("only {} has this command", listed(&modes, "or"));
-        Some(CommandProblem::on_line(message, line))
+        Some(Problem::on_line(message, line))
     }
 }
 
@@ -167,7 +167,7 @@ pub(crate) fn parse_session_command(
     line: &str,
     names: &Names,
     active: &[Mode],
-) -> Option<Result<SessionCommand, CommandProblem>> {
+) -> Option<Result<SessionCommand, Problem>> {
     let word = word(line)?;
     let Parser::Session(parse) = word.parser else {
         return None;
@@ -186,12 +186,7 @@ pub(crate) fn names(active: &[Mode]) -> impl Iterator<Item = &'static str> {
 
 /// Improves the shell's error for a line that starts with a word of another mode, with a word that
 /// the shell cannot run, or with a misspelt word.
-pub(crate) fn explain(
-    problem: CommandProblem,
-    line: &str,
-    cluster: &Names,
-    active: &[Mode],
-) -> CommandProblem {
+pub(crate) fn explain(problem: Problem, line: &str, cluster: &Names, active: &[Mode]) -> Problem {
     const SEPARATORS: [char; 4] = ['\n', ';', '&', '|'];
     let command = line.trim().split(SEPARATORS).next().unwrap_or_default();
     if let Some(word) = word(command) {

@@ -110,7 +110,7 @@ impl Resolver<'_> {
     fn holders(&self, role: &Role<'_>) -> Result<Option<Vec<BrokerIndex>>, Problem> {
         let vacant = |name: &str, what: &str| {
             let message = format!("`{name}` has no {what} at present");
-            Problem::rejected(Problem::new(message, 0..0).detail)
+            Problem::new(message, 0..0).rejected()
         };
         let cluster = self.roles.cluster;
         let (name, coordinator) = match *role {
@@ -161,7 +161,7 @@ impl Resolver<'_> {
     }
 
     fn pointing_at(&self, word: &str, mut problem: Problem) -> Problem {
-        problem.detail.range = self.place.of(word);
+        problem.range = self.place.of(word);
         problem
     }
 }

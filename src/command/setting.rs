@@ -180,14 +180,14 @@ mod tests {
     #[test]
     fn a_librdkafka_config_change_is_validated_against_the_existing_config() {
         assert!(change("linger.ms=20").is_ok());
-        let refused = change("max.in.flight=6").unwrap_err().detail.message;
+        let refused = change("max.in.flight=6").unwrap_err().message;
         let text = "`max.in.flight` must be set <= 5 when `enable.idempotence` is true";
         assert!(refused.contains(text), "{refused}");
     }
 
     #[test]
     fn a_java_only_config_key_is_rejected_for_librdkafka() {
-        let refused = change("buffer.memory=1").unwrap_err().detail.message;
+        let refused = change("buffer.memory=1").unwrap_err().message;
         assert!(
             refused.contains("No such configuration property"),
             "{refused}"

@@ -27,9 +27,9 @@ fn names() -> Names {
 }
 
 /// Parses a line that stands for one command.
-pub(super) fn parse(line: &str, names: &Names) -> Result<Command, CommandProblem> {
+pub(super) fn parse(line: &str, names: &Names) -> Result<Command, Problem> {
     let command = parse_action(line, names)?.command().cloned();
-    command.ok_or_else(|| CommandProblem::new("this is not one command", 0..line.len()))
+    command.ok_or_else(|| Problem::new("this is not one command", 0..line.len()))
 }
 
 /// The line with a caret line below, the message and the hint.

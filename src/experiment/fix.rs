@@ -17,7 +17,7 @@ mod throughput;
 mod timeouts;
 mod transactions;
 
-use crate::command::CommandProblem;
+use crate::command::Problem;
 use crate::compact::{Sort, push_new};
 use crate::insight::diagnosis::triage::{Class, Finding, ProblemHarm, Symptom, Triage};
 use crate::insight::diagnosis::warning::Warning;
@@ -215,7 +215,7 @@ impl Fix {
 
 impl Session {
     /// The same run from the start, with a fix.
-    pub(crate) fn what_if_fixed(&self, fix: &Fix) -> Result<Self, CommandProblem> {
+    pub(crate) fn what_if_fixed(&self, fix: &Fix) -> Result<Self, Problem> {
         let omitted = fix.omitted.iter().flat_map(|it| it.commands.clone());
         self.what_if_changed(
             &crate::scenario::lesson::overrides(&fix.changes),

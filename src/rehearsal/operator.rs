@@ -1,7 +1,7 @@
 //! Constants of a rehearsal's operator mode: timeouts, the teams that `escalate` accepts and the
 //! causes that `diagnose` accepts. The delays of actions are defined with each `Step`.
 
-use crate::command::CommandProblem;
+use crate::command::Problem;
 use crate::sim::time::SimSpan;
 use crate::text::strings::{listed, nearest};
 
@@ -103,10 +103,10 @@ pub(super) fn is_near(named: &str, cause: &str) -> bool {
 }
 
 /// Looks up a team by name. `line` is the command, for the error's span.
-pub(crate) fn team(name: &str, line: &str) -> Result<&'static str, CommandProblem> {
+pub(crate) fn team(name: &str, line: &str) -> Result<&'static str, Problem> {
     TEAMS.into_iter().find(|it| *it == name).ok_or_else(|| {
         let teams = || format!("teams: {}", listed(&TEAMS, "and"));
-        CommandProblem::new(format!("unknown team `{name}`"), 0..line.len())
+        Problem::new(format!("unknown team `{name}`"), 0..line.len())
             .maybe(nearest(name, TEAMS), teams)
     })
 }

@@ -85,12 +85,12 @@ impl Session {
                     let first = pinned.or(self.names.producers().next());
                     let producer = producer.or(first.and_then(|it| self.names.producer(it)));
                     let changed = self.what_if(producer, &changes, line.clone());
-                    self = changed.map_err(|it| refused(it.message))?;
+                    self = changed.map_err(|it| refused(it.headline()))?;
                 }
-                Line::Invalid(problem) => return Err(refused(problem.message)),
+                Line::Invalid(problem) => return Err(refused(problem.headline())),
                 _ => {
                     self.run_to("playing", *at).map_err(|it| it.to_string())?;
-                    self.command(line).map_err(|it| refused(it.message))?;
+                    self.command(line).map_err(|it| refused(it.headline()))?;
                 }
             }
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::command::{CommandProblem, render_action};
+use crate::command::{Problem, render_action};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
@@ -45,9 +45,9 @@ impl Session {
     }
 
     /// Logs a change and submits it to the engine if it is due. Later entries are discarded.
-    pub(super) fn submit(&mut self, entry: Entry) -> Result<(), CommandProblem> {
+    pub(super) fn submit(&mut self, entry: Entry) -> Result<(), Problem> {
         if self.is_over() {
-            let problem = CommandProblem::new("the run is over", 0..entry.line.len());
+            let problem = Problem::new("the run is over", 0..entry.line.len());
             return Err(problem.hint("rewind first with `,`, `[` or `goto -10s`"));
         }
         self.diverge_at(entry.at);

@@ -10,7 +10,7 @@ use super::Session;
 use super::until::Stride;
 use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::show_duration;
-use crate::command::{self, CommandProblem, Problem};
+use crate::command::{self, Problem};
 use crate::compact::Sort;
 use crate::insight::observation::overview::board::{Board, Table};
 use crate::rehearsal::attempt::{Attempt, Replies};
@@ -220,13 +220,9 @@ impl Session {
         text
     }
 
-    pub(super) fn diagnose(
-        &mut self,
-        words: &[&str],
-        line: &str,
-    ) -> Result<String, CommandProblem> {
+    pub(super) fn diagnose(&mut self, words: &[&str], line: &str) -> Result<String, Problem> {
         if self.spec.attempt.is_revealed {
-            return Err(CommandProblem::on_line(
+            return Err(Problem::on_line(
                 "the cause has already been revealed",
                 line,
             ));
@@ -248,7 +244,7 @@ impl Session {
             None if self.spec.scenario.playbook.diagnoses.is_empty() => words.join(" "),
             None => {
                 let unknown =
-                    CommandProblem::on_line(format!("unknown cause `{}`", words.join(" ")), line);
+                    Problem::on_line(format!("unknown cause `{}`", words.join(" ")), line);
                 let list = || "`diagnose` lists the causes".to_owned();
                 return Err(unknown.maybe(nearest(&typed, names), list));
             }
@@ -277,9 +273,9 @@ impl Session {
 
     /// Refuses what an operator cannot do, and records the refusal.
     pub(super) fn check_real(&mut self, operation: &Operation, line: &str) -> Result<(), Problem> {
-        let unsupported = |detail| Problem::from(detail).of_kind(command::Kind::Unsupported);
+        let unsupported = |problem: Problem| problem.of_kind(command::Kind::Unsupported);
         let simulated = self.simulation.check_operation_is_simulated(operation);
-        simulated.map_err(|why| unsupported(CommandProblem::on_line(why, line)))?;
+        simulated.map_err(|why| unsupported(Problem::on_line(why, line)))?;
         if !self.is_on_call() {
             return Ok(());
         }
@@ -291,17 +287,17 @@ impl Session {
                 "other teams can be asked: escalate {}",
                 listed(&TEAMS, "or")
             );
-            return Err(CommandProblem::on_line(MESSAGE, line).hint(hint).into());
+            return Err(Problem::on_line(MESSAGE, line).hint(hint));
         }
         self.check_called(line).map_err(unsupported)
     }
 
-    fn check_called(&mut self, line: &str) -> Result<(), CommandProblem> {
+    fn check_called(&mut self, line: &str) -> Result<(), Problem> {
         const MESSAGE: &str = "in operator mode, nothing can be done before the first page";
         let is_incident = self.rehearsal.is_some() && self.spec.maintenance.is_none();
         if self.mode() == Mode::Operator && is_incident && self.called_at().is_none() {
             self.remember(line, Kind::Refused(MESSAGE.to_owned()));
-            return Err(CommandProblem::on_line(MESSAGE, line));
+            return Err(Problem::on_line(MESSAGE, line));
         }
         Ok(())
     }

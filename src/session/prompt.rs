@@ -3,9 +3,9 @@
 
 use super::Session;
 use super::live::TIME_IS_REAL;
+use crate::command::Problem;
 use crate::command::prompt::table::{RehearsalCommand, SessionCommand};
 use crate::command::prompt::{self, Mode};
-use crate::command::{CommandProblem, Problem};
 use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
 
@@ -14,17 +14,13 @@ impl Session {
     pub(super) fn session_command(&mut self, line: &str) -> Option<Result<String, Problem>> {
         let mode = self.rehearsal.as_ref().map(|_| Mode::Rehearsal);
         let command = prompt::parse_session_command(line, &self.names, mode.as_slice())?;
-        Some(
-            command
-                .map_err(Problem::from)
-                .and_then(|command| self.run_command(command, line)),
-        )
+        Some(command.and_then(|command| self.run_command(command, line)))
     }
 
     fn run_command(&mut self, command: SessionCommand, line: &str) -> Result<String, Problem> {
         Ok(match command {
             SessionCommand::Wait(_) if self.is_live() => {
-                return Err(CommandProblem::on_line(TIME_IS_REAL, line).into());
+                return Err(Problem::on_line(TIME_IS_REAL, line));
             }
             SessionCommand::Wait(span) => self.wait(span),
             SessionCommand::Query(query) => {

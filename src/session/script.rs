@@ -152,7 +152,11 @@ impl Session {
             return Err(ScriptProblem { line, text });
         }
         if let Some(failures) = self.spec.attempt.failures.as_mut().filter(|_| !is_refused) {
-            failures.push(format!("line {} failed: {}", line.number, problem.message));
+            failures.push(format!(
+                "line {} failed: {}",
+                line.number,
+                problem.headline()
+            ));
         }
         Ok(())
     }

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::Session;
 use crate::command::logs::LogsCommand;
-use crate::command::{CommandProblem, Names, Problem, Reply};
+use crate::command::{Names, Problem, Reply};
 use crate::logs::Line;
 use crate::logs::processes::Processes;
 use crate::rehearsal::log::{Entry, Kind};
@@ -27,12 +27,7 @@ impl Session {
     /// `text` may be written as in a runbook: with paths, variables, pipes, wrappers and several
     /// lines. It never starts a process, opens a socket or writes a file. If any of its commands
     /// fails, the first failure is returned; see [`Session::partial_output`].
-    pub fn command(&mut self, text: &str) -> Result<String, CommandProblem> {
-        Ok(self.run_input(text)?)
-    }
-
-    /// [`Session::command`] with the kind of its failure.
-    pub(crate) fn run_input(&mut self, text: &str) -> Result<String, Problem> {
+    pub fn command(&mut self, text: &str) -> Result<String, Problem> {
         let began = self.now();
         self.begin_input(text);
         let mut shell = mem::take(&mut self.shell);
@@ -42,10 +37,10 @@ impl Session {
         result
     }
 
-    /// [`Session::run_input`] on a host, which does not stay the current one.
-    pub(crate) fn run_input_on(&mut self, host: &str, text: &str) -> Result<String, Problem> {
+    /// [`Session::command`] on a host, which does not stay the current one.
+    pub(crate) fn command_on(&mut self, host: &str, text: &str) -> Result<String, Problem> {
         self.shell.host = Some(host.to_owned());
-        let result = self.run_input(text);
+        let result = self.command(text);
         self.shell.host.take_if(|it| it == host);
         result
     }

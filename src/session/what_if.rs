@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::faults::Fault;
 use super::{Memory, Session};
 use crate::command::prompt::table::Change;
-use crate::command::{self, CommandProblem};
+use crate::command::{self, Problem};
 use crate::kafka::config::shown;
 use crate::kafka::settings::CompressionType;
 use crate::os::interrupt::Interrupted;
@@ -50,7 +50,7 @@ impl Session {
         producer: Option<ProducerIndex>,
         changes: &[Change],
         mut label: String,
-    ) -> Result<Self, CommandProblem> {
+    ) -> Result<Self, Problem> {
         let mut sets = self.spec.scenario.origin.overrides.set.clone();
         let changes = self.choose_variants(changes, &mut sets)?.into_iter();
         let changes: Vec<_> = changes.map(|it| self.expanded(producer, it)).collect();
@@ -155,7 +155,7 @@ impl Session {
         (producer, table): (ProducerIndex, &str),
         mut changes: Vec<&Change>,
         sets: &mut Vec<String>,
-    ) -> Result<(), CommandProblem> {
+    ) -> Result<(), Problem> {
         if let Some((_, form)) = changes.iter().find(|(key, _)| key == keys::KEY) {
             self.change_keys((producer, table), form, sets)?;
             changes.retain(|(key, _)| key != keys::KEY);
@@ -177,7 +177,7 @@ impl Session {
         &self,
         (producer, table): (ProducerIndex, &str),
         sets: &mut Vec<String>,
-    ) -> Result<(), CommandProblem> {
+    ) -> Result<(), Problem> {
         let path = format!("producer.{table}.config");
         sets.retain(|set| !set.starts_with(&format!("{path}.{PARTITIONER_CLASS}=")));
         let loaded = self
@@ -230,7 +230,7 @@ impl Session {
         sets: &[String],
         omitted: impl Iterator<Item = Scheduled>,
         label: String,
-    ) -> Result<Self, CommandProblem> {
+    ) -> Result<Self, Problem> {
         self.reopen_unchanged()?;
         let scenario = self
             .spec
@@ -294,7 +294,7 @@ impl Session {
         &self,
         changes: &'a [Change],
         sets: &mut Vec<String>,
-    ) -> Result<Vec<&'a Change>, CommandProblem> {
+    ) -> Result<Vec<&'a Change>, Problem> {
         let controls = self.challenge().map_or(&[][..], |it| &it.controls);
         let mut others = Vec::new();
         for change @ (key, value) in changes {
@@ -326,7 +326,7 @@ impl Session {
 
     /// The scenario as its files give it. Fails if a program has changed it since loading it, which
     /// would look like a what-if's effect.
-    fn reopen_unchanged(&self) -> Result<Scenario, CommandProblem> {
+    fn reopen_unchanged(&self) -> Result<Scenario, Problem> {
         if let Ok(reopened) = self.spec.scenario.with_sets(&self.detail_overrides())
             && let reopened = self.spec.prepared(&reopened).unwrap_or(reopened)
             && scenario::continued::is_same_run(&reopened, &self.spec.scenario)
@@ -342,7 +342,7 @@ impl Session {
         &self,
         producer: ProducerIndex,
         scenario: &'a Scenario,
-    ) -> Result<&'a str, CommandProblem> {
+    ) -> Result<&'a str, Problem> {
         let service = scenario.config.focus.service_of(producer);
         service.map(|service| service.name.as_str()).ok_or_else(|| {
             let name = self.names.producer_name(producer);
@@ -355,7 +355,7 @@ impl Session {
         &self,
         producer: ProducerIndex,
         changes: &[&Change],
-    ) -> Result<Deploy, CommandProblem> {
+    ) -> Result<Deploy, Problem> {
         let name = self.names.producer_name(producer);
         let deploy = command::parse_deploy(name, changes.iter().copied(), &self.names)?;
         let mut config = Config::clone(&self.spec.scenario.config);
@@ -385,7 +385,7 @@ fn overrides(
     config: &Config,
     producer: ProducerIndex,
     deploy: &Deploy,
-) -> Result<Vec<Change>, CommandProblem> {
+) -> Result<Vec<Change>, Problem> {
     let producer = &config.producers[producer.index()];
     let changes = deploy.application;
     let mut sets = Vec::new();
@@ -427,14 +427,14 @@ fn overrides(
     Ok(sets)
 }
 
-fn problem(message: impl AsRef<str>) -> CommandProblem {
-    CommandProblem::new(message, 0..0)
+fn problem(message: impl AsRef<str>) -> Problem {
+    Problem::new(message, 0..0)
 }
 
-fn first_problem(problems: &Problems) -> CommandProblem {
+fn first_problem(problems: &Problems) -> Problem {
     let Some(first) = problems.iter().next() else {
         return problem("the scenario is invalid with this change");
     };
     let hints = first.hints().iter().take(1);
-    hints.fold(problem(first.title()), CommandProblem::hint)
+    hints.fold(problem(first.title()), Problem::hint)
 }

@@ -119,8 +119,8 @@ impl Machine<'_> {
         let known = verbs.chain(OFFERED.split_whitespace().chain(others));
         let is_typo =
             |it: &&str| it.len() > 3 && strsim::damerau_levenshtein(it, name) <= 1 + name.len() / 8;
-        let message = &problem.detail.message;
-        let range = problem.detail.range.clone();
+        let message = &problem.message;
+        let range = problem.range.clone();
         Stop::Refused(match nearest(name, known).filter(is_typo) {
             Some(near) => Problem::new(message, range)
                 .hint(format!("did you mean `{near}`?"))

@@ -7,7 +7,7 @@ mod status;
 use std::ops::Range;
 
 use super::{Backend, State, Switches, TEXT_BYTES_MAX, Watch, expand, work};
-use crate::command::{CommandProblem, Kind, Missing, Problem};
+use crate::command::{Kind, Missing, Problem};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
 use crate::secrets::TooMany;
@@ -179,8 +179,8 @@ impl<'a> Machine<'a> {
         if transcript != error_line(&failure) {
             self.state.partial_output = Some(output);
         }
-        if failure.detail.range == WHOLE {
-            failure.detail.range = 0..self.input.trim_end().len();
+        if failure.range == WHOLE {
+            failure.range = 0..self.input.trim_end().len();
         }
         self.state.caveats.failure = Some(failure.clone());
         Err(failure)
@@ -245,9 +245,8 @@ impl<'a> Machine<'a> {
 
     pub(super) fn masked(&self, mut problem: Problem) -> Problem {
         let secrets = &self.state.secrets;
-        let detail = &mut problem.detail;
-        detail.message = secrets.mask_error(&detail.message, self.input);
-        detail.hint = detail.hint.as_ref().map(|it| secrets.mask(it));
+        problem.message = secrets.mask_error(&problem.message, self.input);
+        problem.hint = problem.hint.as_ref().map(|it| secrets.mask(it));
         problem
     }
 
@@ -325,5 +324,5 @@ impl<'a> Machine<'a> {
 }
 
 pub(super) fn error_line(problem: &Problem) -> String {
-    format!("error: {}\n", CommandProblem::from(problem.clone()))
+    format!("error: {problem}\n")
 }

@@ -62,7 +62,7 @@ impl Machine<'_> {
                 && merges
                 && machine.is_captured()
             {
-                let message = machine.masked(problem.clone()).detail.message;
+                let message = machine.masked(problem.clone()).message;
                 machine.print(&format!("{message}\n"))?;
             }
             status

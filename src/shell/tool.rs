@@ -83,7 +83,7 @@ impl Machine<'_> {
         interrupt::check()?;
         self.follow_retries(line, result.as_ref().err());
         result.map_err(|mut problem| {
-            problem.detail.range = self.located(problem.detail.range, line);
+            problem.range = self.located(problem.range, line);
             match problem.kind {
                 Kind::UnknownCommand(_) => Stop::Refused(problem),
                 _ => Stop::Failed(problem),
@@ -186,7 +186,7 @@ impl Machine<'_> {
     fn script_refusal(&self, name: &str) -> Option<Stop> {
         let is_script = is_tool(name) || pattern!(r"^[\w-]+\.\w+$").is_match(name);
         let mut problem = command::parse_line(name, self.backend.names()).err()?;
-        problem.detail.range = WHOLE;
+        problem.range = WHOLE;
         (is_script && problem.kind != Kind::Failed).then_some(Stop::Refused(problem))
     }
 

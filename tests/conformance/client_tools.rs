@@ -82,7 +82,7 @@ fn session() -> Session {
 }
 
 fn answer(session: &mut Session, line: &str) -> String {
-    session.command(line).unwrap_or_else(|it| it.message)
+    session.command(line).unwrap_or_else(|it| it.headline())
 }
 
 fn masked(text: &str, masks: &[(Regex, &str)]) -> Vec<String> {

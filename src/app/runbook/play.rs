@@ -123,7 +123,7 @@ impl Player {
     /// Runs an input, and again on the faulty broker if it has only lacked a host.
     fn run(&mut self, input: &str) -> Result<String, Problem> {
         let changes = self.session.journal().len();
-        let result = self.session.run_input(input);
+        let result = self.session.command(input);
         let problem = result
             .as_ref()
             .err()
@@ -133,7 +133,7 @@ impl Player {
             && changes == self.session.journal().len()
         {
             self.has_assumed_host = true;
-            return self.session.run_input_on(host, input);
+            return self.session.command_on(host, input);
         }
         result
     }
@@ -247,10 +247,7 @@ impl Player {
                     Some(number) => {
                         let reason =
                             format!("it may depend on line {number}, which was not played");
-                        (
-                            Status::Unsupported,
-                            Some(format!("{reason}: {}", problem.detail)),
-                        )
+                        (Status::Unsupported, Some(format!("{reason}: {problem}")))
                     }
                     None => explained(&problem),
                 }
@@ -322,7 +319,7 @@ fn unsupported(session: &Session, command: &Command) -> Option<String> {
     let problem_with = |value: &str| {
         let problem = session
             .clone()
-            .run_input(&with_placeholders(&command.input, value))
+            .command(&with_placeholders(&command.input, value))
             .err()?;
         Some(explained(&problem))
     };
@@ -338,7 +335,7 @@ fn unsupported(session: &Session, command: &Command) -> Option<String> {
 /// The latest unplayed line that might have prevented a failure: any, if the cluster's state is
 /// the cause, or else one that mentions the name that was refused.
 fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<usize> {
-    let name = input.get(problem.detail.range.clone()).unwrap_or_default();
+    let name = input.get(problem.range.clone()).unwrap_or_default();
     let name = name.rsplit('=').next()?.trim_matches(['"', '\'']);
     let is_name = name.starts_with(char::is_alphabetic);
     let is_gap = |c: char| c.is_whitespace() || "=,;\"'".contains(c);
@@ -362,8 +359,8 @@ pub(super) fn explained(problem: &Problem) -> (Status, Option<String>) {
     };
     let text = match problem.kind {
         // The list of all commands is no help here.
-        UnknownCommand(Resembles::Nothing) => problem.detail.message.clone(),
-        _ => problem.detail.to_string(),
+        UnknownCommand(Resembles::Nothing) => problem.message.clone(),
+        _ => problem.description(),
     };
     (status, Some(text))
 }

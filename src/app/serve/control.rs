@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use super::checks;
 use crate::app::refuse;
-use crate::command::{CommandProblem, Kind};
+use crate::command::Kind;
 use crate::insight::observation::real_clients::TimelineStart;
 use crate::os::Exit;
 use crate::report::serve::http::{self, Response, Status};
@@ -195,7 +195,7 @@ fn run_command(session: &mut Session, text: &str) -> Response {
                 Kind::Rejected => Status::Conflict,
                 _ => Status::BadRequest,
             };
-            let error = || format!("error: {}", CommandProblem::from(problem));
+            let error = || format!("error: {problem}");
             let output = session.partial_output().map(str::to_owned);
             Response::text(status, output.unwrap_or_else(error))
         }

@@ -2,7 +2,7 @@
 //! `kdrill NAME`.
 
 use super::table::{Change, Line, WhatIf};
-use crate::command::{CommandProblem, words};
+use crate::command::{Problem, words};
 
 /// The hint for a `kdrill` command that the prompt cannot run.
 pub(crate) const IN_TERMINAL: &str = "`quit`, then type it in your terminal";
@@ -11,9 +11,8 @@ pub(crate) const IN_TERMINAL: &str = "`quit`, then type it in your terminal";
 pub(crate) fn parse(input: &str, running: &str) -> Option<Line> {
     let words = words::split(input).ok()?;
     let words: Vec<&str> = words.iter().map(|word| word.text.as_str()).collect();
-    let invalid = |message: &str, hint: &str| {
-        Line::Invalid(CommandProblem::on_line(message, input).hint(hint))
-    };
+    let invalid =
+        |message: &str, hint: &str| Line::Invalid(Problem::on_line(message, input).hint(hint));
     let flags = match words[..] {
         ["kdrill", "run", name] | ["kdrill", name] if !name.starts_with('-') => {
             return Some(Line::Open(name.to_owned()));

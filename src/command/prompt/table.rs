@@ -8,7 +8,7 @@ use super::Parser::{Bare, FrontEnd, Session};
 use super::Word;
 use crate::command::logs::{self, LogsCommand};
 use crate::command::screen::{Branch, Moment};
-use crate::command::{CommandProblem, Names, units, words};
+use crate::command::{Names, Problem, units, words};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::nearest;
@@ -48,7 +48,7 @@ pub(crate) enum Line {
     /// Handled in `tui::frontend::plain`.
     Plain(PlainCommand),
     /// A known word with invalid arguments.
-    Invalid(CommandProblem),
+    Invalid(Problem),
     /// Anything else: faults, Kafka's tools, host commands and shell syntax.
     Shell,
 }
@@ -265,9 +265,9 @@ fn rest(line: &str) -> String {
     arguments(line).join(" ")
 }
 
-pub(in crate::command) fn no_arguments(line: &str) -> Result<(), CommandProblem> {
+pub(in crate::command) fn no_arguments(line: &str) -> Result<(), Problem> {
     match line.split_whitespace().collect::<Vec<_>>()[..] {
-        [word, next, ..] if !next.starts_with('#') => Err(CommandProblem::on_line(
+        [word, next, ..] if !next.starts_with('#') => Err(Problem::on_line(
             format!("`{word}` takes no arguments"),
             line,
         )),
@@ -275,24 +275,23 @@ pub(in crate::command) fn no_arguments(line: &str) -> Result<(), CommandProblem>
     }
 }
 
-pub(in crate::command) fn goto(line: &str) -> Result<Moment, CommandProblem> {
+pub(in crate::command) fn goto(line: &str) -> Result<Moment, Problem> {
     const EXAMPLES: &str = "goto 12.5s, goto +3s, goto -3s, goto start or goto end";
     let end = line.trim_end().len();
-    let words =
-        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
+    let words = words::split(line).map_err(|open| Problem::new("unclosed quote", open.range))?;
     let word = match &words[..] {
         [_, word] => word,
         [_, _, more, ..] => {
             let message = format!("unexpected argument `{}`: `goto` takes one time", more.text);
-            return Err(CommandProblem::new(message, more.range.clone()).hint(EXAMPLES));
+            return Err(Problem::new(message, more.range.clone()).hint(EXAMPLES));
         }
-        _ => return Err(CommandProblem::new("`goto` requires a time", end..end).hint(EXAMPLES)),
+        _ => return Err(Problem::new("`goto` requires a time", end..end).hint(EXAMPLES)),
     };
     let span = |text: &str| {
         let wrong = |error: units::QuantityError| {
             let near = nearest(&word.text, ["start", "end"]);
             let message = format!("invalid time `{}`: {error}", word.text);
-            CommandProblem::new(message, word.range.clone()).maybe(near, || EXAMPLES.to_owned())
+            Problem::new(message, word.range.clone()).maybe(near, || EXAMPLES.to_owned())
         };
         units::duration(text).map_err(wrong)
     };
@@ -307,26 +306,25 @@ pub(in crate::command) fn goto(line: &str) -> Result<Moment, CommandProblem> {
     }
 }
 
-pub(in crate::command) fn save(line: &str) -> Result<Option<PathBuf>, CommandProblem> {
-    let words =
-        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
+pub(in crate::command) fn save(line: &str) -> Result<Option<PathBuf>, Problem> {
+    let words = words::split(line).map_err(|open| Problem::new("unclosed quote", open.range))?;
     match &words[..] {
         [] | [_] => Ok(None),
         [_, file] if !file.text.is_empty() => Ok(Some(PathBuf::from(&file.text))),
         [_, .., last] => {
             let message = "`save` takes one file";
-            let problem = CommandProblem::new(message, last.range.clone());
+            let problem = Problem::new(message, last.range.clone());
             Err(problem.hint("quote a file name that contains spaces"))
         }
     }
 }
 
-pub(in crate::command) fn branch(line: &str) -> Result<Branch, CommandProblem> {
+pub(in crate::command) fn branch(line: &str) -> Result<Branch, Problem> {
     match line.split_whitespace().collect::<Vec<_>>()[..] {
         [_, "a" | "A"] => Ok(Branch::A),
         [_, "b" | "B"] => Ok(Branch::B),
         _ => {
-            let problem = CommandProblem::on_line("`drop` requires a branch", line);
+            let problem = Problem::on_line("`drop` requires a branch", line);
             Err(problem.hint("usage: drop a|b"))
         }
     }
@@ -336,13 +334,13 @@ fn table(table: Table, line: &str) -> Line {
     Line::Table(table, rest(line))
 }
 
-fn read_logs(line: &str, names: &Names) -> Result<SessionCommand, CommandProblem> {
+fn read_logs(line: &str, names: &Names) -> Result<SessionCommand, Problem> {
     logs::parse(line, names).map(SessionCommand::Logs)
 }
 
-fn what_if(line: &str, names: &Names) -> Result<Line, CommandProblem> {
+fn what_if(line: &str, names: &Names) -> Result<Line, Problem> {
     const USAGE: &str = "usage: what-if [PRODUCER] KEY=VALUE..., such as what-if linger.ms=50";
-    let invalid = |message: &str| CommandProblem::on_line(message, line).hint(USAGE);
+    let invalid = |message: &str| Problem::on_line(message, line).hint(USAGE);
     let words = words::split(line).map_err(|_open| invalid("unclosed quote"))?;
     let mut words = words
         .iter()
@@ -367,13 +365,13 @@ fn what_if(line: &str, names: &Names) -> Result<Line, CommandProblem> {
     }
 }
 
-fn wait(line: &str, _: &Names) -> Result<SessionCommand, CommandProblem> {
+fn wait(line: &str, _: &Names) -> Result<SessionCommand, Problem> {
     let span = match &arguments(line)[..] {
         [span] => units::duration(span).map_err(|why| why.to_string()),
         _ => Err("`wait` takes one duration".to_owned()),
     };
     span.map(SessionCommand::Wait).map_err(|message| {
-        CommandProblem::on_line(message, line).hint("usage: wait DURATION, such as `wait 5m`")
+        Problem::on_line(message, line).hint("usage: wait DURATION, such as `wait 5m`")
     })
 }
 
@@ -395,14 +393,14 @@ pub(crate) fn query(line: &str) -> QueryCommand {
     }
 }
 
-fn runbook(line: &str, _: &Names) -> Result<Line, CommandProblem> {
+fn runbook(line: &str, _: &Names) -> Result<Line, Problem> {
     let words: Vec<_> = line.split_whitespace().skip(1).collect();
     let number = words.get(1).map(|number| number.parse()).transpose();
     Ok(Line::Runbook(match (&words[..], number) {
         ([], _) => RunbookCommand::Show,
         (["run"] | ["run", _], Ok(number)) => RunbookCommand::Run(number),
         (["tick"] | ["tick", _], Ok(number)) => RunbookCommand::Tick(number),
-        _ => return Err(CommandProblem::on_line(RUNBOOK_USAGE, line)),
+        _ => return Err(Problem::on_line(RUNBOOK_USAGE, line)),
     }))
 }
 

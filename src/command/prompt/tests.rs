@@ -2,7 +2,7 @@
 
 use super::table::{Line, RehearsalCommand, RunbookCommand, SessionCommand, WORDS};
 use super::{Mode, explain, parse, parse_session_command, reference};
-use crate::command::{self, CommandProblem, Names};
+use crate::command::{self, Names, Problem};
 use crate::sim::time::SimSpan;
 
 const ALL: [Mode; 4] = [Mode::Rehearsal, Mode::Lesson, Mode::Console, Mode::Plain];
@@ -12,8 +12,8 @@ fn cluster() -> Names {
 }
 
 /// The error that the user sees if the shell rejects `line`.
-fn rejected(line: &str, active: &[Mode]) -> CommandProblem {
-    let problem = CommandProblem::on_line("from the shell", line);
+fn rejected(line: &str, active: &[Mode]) -> Problem {
+    let problem = Problem::on_line("from the shell", line);
     explain(problem, line, &cluster(), active)
 }
 

@@ -46,7 +46,7 @@ impl Resolver<'_> {
     pub(super) fn kafka_dump_log(&self, tool: &KafkaDumpLog) -> Result<DumpLog, Problem> {
         let paths: Result<_, _> = tool.files.split(',').map(|it| self.log_path(it)).collect();
         let paths = paths.map_err(|mut problem| {
-            problem.detail.range = self.place.of(&tool.files);
+            problem.range = self.place.of(&tool.files);
             problem
         })?;
         let depth = match (tool.print_data_log, tool.deep_iteration) {

@@ -1,6 +1,6 @@
 //! Computes a Kafka CLI tool's output by dispatching its [`Command`] to the tool's module.
 
-use crate::command::{Bootstrap, CommandProblem, Reply};
+use crate::command::{Bootstrap, Problem, Reply};
 use crate::sim::Simulation;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
@@ -20,7 +20,7 @@ fn command_outcome(
     bootstrap: Bootstrap,
     line: &str,
     simulation: &Simulation,
-) -> Option<Result<Reply, CommandProblem>> {
+) -> Option<Result<Reply, Problem>> {
     let result = match (check_reachable(bootstrap, simulation), command) {
         (Err(exception), _) => Err(exception),
         (_, Command::Inquire(Inquiry::Inspect(it))) => query::of(it).output(simulation),
@@ -39,7 +39,7 @@ pub(crate) fn of_operation(
     bootstrap: Bootstrap,
     line: &str,
     simulation: &Simulation,
-) -> Option<Result<Reply, CommandProblem>> {
+) -> Option<Result<Reply, Problem>> {
     let result = match (output, operation.commands.first()?) {
         (Some(output), _) => {
             check_reachable(bootstrap, simulation).and_then(|()| output(simulation))
@@ -76,7 +76,7 @@ pub(crate) fn run(
     bootstrap: Bootstrap,
     line: &str,
     simulation: &Simulation,
-) -> Result<Reply, CommandProblem> {
+) -> Result<Reply, Problem> {
     if query.is_admin_request() {
         check_reachable(bootstrap, simulation).map_err(|text| failure(&text, line))?;
     }
@@ -86,10 +86,10 @@ pub(crate) fn run(
 }
 
 /// A second line of the tool's error becomes the hint.
-fn failure(text: &str, line: &str) -> CommandProblem {
+fn failure(text: &str, line: &str) -> Problem {
     match text.trim_end().split_once('\n') {
-        Some((message, rest)) => CommandProblem::on_line(message, line).hint(rest),
-        None => CommandProblem::on_line(text.trim_end(), line),
+        Some((message, rest)) => Problem::on_line(message, line).hint(rest),
+        None => Problem::on_line(text.trim_end(), line),
     }
 }
 

@@ -4,7 +4,7 @@
 use super::rehearsal::check;
 use super::timeline::pointed_at;
 use super::{World, environment};
-use crate::command::{self, CommandProblem, Names, Parsed};
+use crate::command::{self, Names, Parsed};
 use crate::rehearsal::playbook::{
     Escalation, Opening, PlaybookStep, Script, Task, brokers_stopped,
 };
@@ -69,7 +69,7 @@ fn parse_into(
     line: &str,
     names: &Names,
     config: &Config,
-) -> Result<(), CommandProblem> {
+) -> Result<(), command::Problem> {
     let words: Vec<&str> = line.split_whitespace().collect();
     let on_host = |verb| match words[1..].last().filter(|it| !it.starts_with('-')) {
         None => Meaning::read(verb),
@@ -98,7 +98,7 @@ fn parse_into(
         _ => match command::parse_line(line, names)? {
             Parsed::Query(query) => query.meaning(config),
             Parsed::Operation(operation, _) if operation.deferred().is_some() => {
-                let problem = CommandProblem::on_line("a playbook cannot name a role", line);
+                let problem = command::Problem::on_line("a playbook cannot name a role", line);
                 return Err(problem.hint("write the broker's id"));
             }
             Parsed::Operation(operation, _) => {
@@ -238,7 +238,7 @@ fn subjects(world: &mut World<'_>, nodes: &[Node], names: &Names, config: &Confi
             [] => format!("unknown host, client or principal `{text}`"),
             _ => format!("`{text}` is not one subject"),
         };
-        Err(CommandProblem::on_line(problem, text).hint(EXAMPLES))
+        Err(command::Problem::on_line(problem, text).hint(EXAMPLES))
     };
     let subject = |node: &Node| reported(world, node, node.as_text()?, parse);
     nodes.iter().filter_map(subject).collect()
@@ -301,7 +301,7 @@ fn reported<T>(
     world: &mut World<'_>,
     node: &Node,
     line: &str,
-    parse: impl FnOnce(&str) -> Result<T, CommandProblem>,
+    parse: impl FnOnce(&str) -> Result<T, command::Problem>,
 ) -> Option<T> {
     let report = |problem| {
         let problem = pointed_at(&problem, line, node.span, world.sources);

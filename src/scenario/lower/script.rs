@@ -2,7 +2,7 @@
 //! on) into the client calls of a scripted application thread.
 
 use crate::command::words::{self, Word};
-use crate::command::{CommandProblem, units};
+use crate::command::{Problem, units};
 use crate::kafka::settings::DeliveryReports;
 use crate::scenario::read::Fields;
 use crate::sim::config::{AwaitAcks, Call, ScriptRecord, ScriptStep};
@@ -62,25 +62,24 @@ fn call(
     line: &str,
     fields: &Fields<'_>,
     dialect: Dialect,
-) -> Result<Call, CommandProblem> {
-    let words =
-        words::split(line).map_err(|open| CommandProblem::new("unclosed quote", open.range))?;
+) -> Result<Call, Problem> {
+    let words = words::split(line).map_err(|open| Problem::new("unclosed quote", open.range))?;
     let Some((verb, rest)) = words.split_first() else {
         let hint = format!("expected {}", strings::listed(&CALLS, "or"));
-        return Err(CommandProblem::new("empty script call", 0..line.len()).hint(hint));
+        return Err(Problem::new("empty script call", 0..line.len()).hint(hint));
     };
     let call = match verb.text.as_str() {
         "produce" => {
             let Some(topic) = rest.first() else {
                 let end = verb.range.end..verb.range.end;
-                return Err(CommandProblem::new("the topic is missing", end).hint(USAGE));
+                return Err(Problem::new("the topic is missing", end).hint(USAGE));
             };
             let topic = world.topic(&topic.text, fields.span_of("do"), dialect);
             return Ok(Call::Produce(record(topic, rest, dialect)?));
         }
         "poll" if dialect == Dialect::Java => {
             let message = "the Java producer has no `poll`: callbacks run on its I/O thread";
-            let problem = CommandProblem::new(message, verb.range.clone());
+            let problem = Problem::new(message, verb.range.clone());
             return Err(problem.hint("remove the call, or set client = \"librdkafka\""));
         }
         "poll" => return Ok(Call::Poll(timeout(rest)?.unwrap_or(SimSpan::ZERO))),
@@ -103,13 +102,13 @@ fn transactional(
     verb: &Word,
     rest: &[Word],
     dialect: Dialect,
-) -> Result<Call, CommandProblem> {
+) -> Result<Call, Problem> {
     let begins = verb.text == "begin_transaction";
     let given = rest.last().filter(|word| word.text.starts_with("timeout="));
     let (rest, limit) = match given {
         Some(word) if dialect == Dialect::Java => {
             let message = "transactional calls of the Java client have no `timeout` argument";
-            let problem = CommandProblem::new(message, word.range.clone());
+            let problem = Problem::new(message, word.range.clone());
             return Err(problem.hint("set config.max.block.ms instead"));
         }
         Some(word) if !begins => {
@@ -141,8 +140,8 @@ fn within(call: Call, limit: Option<SimSpan>) -> Call {
     }
 }
 
-fn unknown(name: &str, verb: &Word) -> CommandProblem {
-    let problem = CommandProblem::new(format!("unknown call `{name}`"), verb.range.clone());
+fn unknown(name: &str, verb: &Word) -> Problem {
+    let problem = Problem::new(format!("unknown call `{name}`"), verb.range.clone());
     let near = strings::nearest(name, CALLS);
     problem.maybe(near, || {
         format!("expected {}", strings::listed(&CALLS, "or"))
@@ -150,11 +149,11 @@ fn unknown(name: &str, verb: &Word) -> CommandProblem {
 }
 
 /// Parses `send_offsets_to_transaction`: a group, and the next offset to read per partition.
-fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, CommandProblem> {
+fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Problem> {
     let usage = format!("usage: {OFFSETS_USAGE}");
     let Some((group, partitions)) = rest.split_first() else {
         let end = verb.range.end..verb.range.end;
-        return Err(CommandProblem::new("the group is missing", end).hint(usage));
+        return Err(Problem::new("the group is missing", end).hint(usage));
     };
     let Some(at) = world
         .groups
@@ -162,7 +161,7 @@ fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Comman
         .position(|(name, _)| *name == group.text)
     else {
         let message = format!("unknown consumer group `{}`", group.text);
-        return Err(CommandProblem::new(message, group.range.clone()).hint(usage));
+        return Err(Problem::new(message, group.range.clone()).hint(usage));
     };
     let mut offsets = Vec::new();
     for word in partitions {
@@ -181,25 +180,25 @@ fn offsets(world: &World<'_>, verb: &Word, rest: &[Word]) -> Result<Call, Comman
                 "invalid offset `{}`: expected TOPIC-N=OFFSET with an existing topic",
                 word.text
             );
-            return Err(CommandProblem::new(message, word.range.clone()).hint(usage));
+            return Err(Problem::new(message, word.range.clone()).hint(usage));
         };
         offsets.push(known);
     }
     Ok(Call::SendOffsets(GroupIndex(at as u16), offsets))
 }
 
-fn nothing_more(rest: &[Word]) -> Result<(), CommandProblem> {
+fn nothing_more(rest: &[Word]) -> Result<(), Problem> {
     match rest.first() {
         Some(word) => {
             let message = format!("unexpected argument `{}`", word.text);
-            Err(CommandProblem::new(message, word.range.clone()))
+            Err(Problem::new(message, word.range.clone()))
         }
         None => Ok(()),
     }
 }
 
 /// Parses a call's optional timeout argument.
-fn timeout(rest: &[Word]) -> Result<Option<SimSpan>, CommandProblem> {
+fn timeout(rest: &[Word]) -> Result<Option<SimSpan>, Problem> {
     let Some((first, more)) = rest.split_first() else {
         return Ok(None);
     };
@@ -207,14 +206,10 @@ fn timeout(rest: &[Word]) -> Result<Option<SimSpan>, CommandProblem> {
     let timeout = first.text.strip_prefix("timeout=").unwrap_or(&first.text);
     units::duration(timeout)
         .map(Some)
-        .map_err(|error| CommandProblem::new(error.to_string(), first.range.clone()))
+        .map_err(|error| Problem::new(error.to_string(), first.range.clone()))
 }
 
-fn record(
-    topic: TopicIndex,
-    rest: &[Word],
-    dialect: Dialect,
-) -> Result<ScriptRecord, CommandProblem> {
+fn record(topic: TopicIndex, rest: &[Word], dialect: Dialect) -> Result<ScriptRecord, Problem> {
     let mut record = ScriptRecord {
         topic,
         key: None,
@@ -224,7 +219,7 @@ fn record(
     };
     for option in rest.iter().skip(1) {
         let problem = |message: String| {
-            Err(CommandProblem::new(message, option.range.clone()).hint(format!("usage: {USAGE}")))
+            Err(Problem::new(message, option.range.clone()).hint(format!("usage: {USAGE}")))
         };
         match option.text.split_once('=') {
             Some(("key", key)) => record.key = Some(key.as_bytes().to_vec()),

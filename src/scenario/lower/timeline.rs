@@ -1,7 +1,7 @@
 //! Parses a scenario's `[[timeline]]` entries into validated, time-ordered faults and commands.
 
 use crate::command::prompt::{self, Word};
-use crate::command::{self, CommandProblem, Names};
+use crate::command::{self, Names};
 use crate::compact::Sort;
 use crate::scenario::Clients;
 use crate::scenario::problem::Problem;
@@ -193,7 +193,7 @@ fn grown(root: Fields<'_>, names: &Names) -> Names {
 
 /// Converts a command error to a scenario error that points inside the TOML string.
 pub(super) fn pointed_at(
-    problem: &CommandProblem,
+    problem: &command::Problem,
     line: &str,
     span: Span,
     sources: &Sources,
@@ -214,7 +214,7 @@ pub(super) fn pointed_at(
         }
         _ => span,
     };
-    let pointed = Problem::new(&problem.message).at(span, "");
+    let pointed = Problem::new(problem.headline()).at(span, "");
     match &problem.hint {
         Some(hint) => pointed.hint(hint),
         None => pointed,

@@ -1,7 +1,7 @@
 //! What a test can ask of a `kdrill serve` session: to run a command, and why the cluster has not
 //! settled.
 
-use crate::command::{CommandProblem, Problem};
+use crate::command::Problem;
 use crate::session::Session;
 use crate::sim::command::Command;
 use crate::sim::command::operation::{Operation, Verb};
@@ -15,9 +15,9 @@ impl Session {
         self.shell.folders.clear();
         self.take_refusal();
         let known = self.journal().len();
-        let output = self.run_input(text);
+        let output = self.command(text);
         let result = if let Some(refusal) = self.take_refusal() {
-            Err(Problem::rejected(CommandProblem::on_line(refusal, text)))
+            Err(Problem::on_line(refusal, text).rejected())
         } else {
             self.note_requested_faults(known);
             output

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::command::units::show_duration;
-use crate::command::{self, CommandProblem};
+use crate::command::{self, Problem};
 use crate::rehearsal::Mode;
 use crate::rehearsal::log::{Entry, Scheduled};
 use crate::rehearsal::operator::STOP_TIMEOUT;
@@ -25,7 +25,7 @@ impl Session {
         &mut self,
         mut entry: Entry,
         operation: &Arc<Operation>,
-    ) -> Result<Option<String>, CommandProblem> {
+    ) -> Result<Option<String>, Problem> {
         let canonical = command::render_action(operation, &self.names);
         let delay = operation.delay(self.simulation.config());
         let delay = delay.filter(|_| self.mode() == Mode::Operator);

@@ -1,7 +1,7 @@
 //! The `escalate` command of a rehearsal: asks another team to fix something, which takes time. In
 //! an incident variant, the request must name the affected host, client or principal.
 
-use crate::command::{self, CommandProblem};
+use crate::command::{self, Problem};
 use crate::rehearsal::handover::{Impact, Property, Survey};
 use crate::rehearsal::log::{Entry, Kind, Request};
 use crate::rehearsal::operator::{self, ESCALATION, TEAMS};
@@ -72,7 +72,7 @@ impl Session {
         team: &str,
         words: &[&str],
         typed: &str,
-    ) -> Result<String, CommandProblem> {
+    ) -> Result<String, Problem> {
         let team = operator::team(team, typed)?;
         let mut line = format!("escalate {team}");
         self.check_called(&line)?;
@@ -85,7 +85,7 @@ impl Session {
                 &crate::secrets::masked(typed),
                 Kind::Refused(question.clone()),
             );
-            return Err(CommandProblem::on_line(question, typed).hint(EXAMPLES));
+            return Err(Problem::on_line(question, typed).hint(EXAMPLES));
         }
         let about = subject.as_ref().map(|it| format!(" {}", it.name));
         let about = about.unwrap_or_default();

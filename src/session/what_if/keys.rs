@@ -2,7 +2,7 @@
 //! them by random keys or none.
 
 use super::{first_problem, problem};
-use crate::command::CommandProblem;
+use crate::command::Problem;
 use crate::insight::observation::placing::family::{
     Form, LISTED_MAX, can_divide, families, weighted_list,
 };
@@ -75,7 +75,7 @@ impl Session {
         (producer, table): (ProducerIndex, &str),
         wanted: &str,
         sets: &mut Vec<String>,
-    ) -> Result<(), CommandProblem> {
+    ) -> Result<(), Problem> {
         if self.key_forms(producer).is_empty() {
             return Err(problem(format!("`{table}` does not generate its keys")));
         }

@@ -88,7 +88,7 @@ impl Machine<'_> {
     pub(in crate::shell) fn refuse_silently(&mut self, line: &str, problem: Problem) -> Status {
         let shown = self.masked(problem.clone());
         if self.is_captured() {
-            let text = shown.detail.to_string();
+            let text = shown.description();
             self.print(&format!("Error: {}\n", text.trim_start_matches("Error: ")))?;
         } else {
             self.transcript += &error_line(&shown);

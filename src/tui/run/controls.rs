@@ -3,7 +3,7 @@
 
 use super::what_if::{self, Base};
 use super::{Loader, Run, move_session, run_command};
-use crate::command::{self, CommandProblem};
+use crate::command;
 use crate::sim::time::SimSpan;
 use crate::tui::state::dialog::{Controls, Edited, Kind, Mode};
 use crate::tui::state::footer::{Notice, Trouble};
@@ -117,6 +117,6 @@ fn check_deploy(run: &Run, controls: &Controls) -> Result<(), String> {
     let changes = controls.changes();
     let name = names.producer_name(controls.producer);
     let deploy = command::parse_deploy(name, changes.iter(), names);
-    let deploy = deploy.map_err(|it| CommandProblem::from(it).message)?;
+    let deploy = deploy.map_err(|it| it.message)?;
     run.session.simulation().deployed(&deploy).map(drop)
 }

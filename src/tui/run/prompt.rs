@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use super::runbook::Outcome;
 use super::{Run, chart, fork, move_session, refused, rehearsing, seek_target, watch, what_if};
+use crate::command::Problem;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::{Line, RehearsalCommand, SessionCommand, Table};
 use crate::command::prompt::{self, Mode, command_line};
 use crate::command::screen::Moment;
-use crate::command::{CommandProblem, Problem};
 use crate::logs;
 use crate::scenario::library;
 use crate::secrets::Syntax;
@@ -204,7 +204,7 @@ fn follow_logs(run: &mut Run, command: LogsCommand) -> String {
 }
 
 /// Hands an input to the session, and returns what to show.
-fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, CommandProblem> {
+fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, Problem> {
     let result = run.session.command(text);
     // Process the command's immediate events, so that they show in a paused run too.
     move_session(run, |session| {

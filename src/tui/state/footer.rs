@@ -1,6 +1,6 @@
 //! The state of the dashboard's last line: its notice, and its hints.
 
-use crate::command::CommandProblem;
+use crate::command::Problem;
 
 /// What the footer shows in place of the keys.
 #[derive(Clone, Debug, Default)]
@@ -39,8 +39,8 @@ impl Trouble {
         Self { text, hint: None }
     }
 
-    pub(crate) fn of(problem: CommandProblem) -> Self {
-        let text = problem.message;
+    pub(crate) fn of(problem: Problem) -> Self {
+        let text = problem.headline();
         let hint = problem.hint;
         Self { text, hint }
     }

@@ -200,7 +200,7 @@ fn app_is_a_known_transactional_id_only_after_a_client_initializes_it() {
     let (mut cluster, _) = created("link reset app *", TimelineStart::OnRequest);
     let line = "broker pause txn-coordinator:app";
     let problem = cluster.session.run_requested(line).unwrap_err();
-    assert!(problem.detail.message.contains("unknown transactional id"));
+    assert!(problem.message.contains("unknown transactional id"));
     init(&mut cluster, "app");
     assert!(cluster.session.run_requested(line).is_ok());
 }

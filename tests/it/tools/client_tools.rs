@@ -129,7 +129,7 @@ fn an_outdated_line_names_its_replacement() {
         ),
     ] {
         let problem = session.command(line).expect_err(line);
-        assert!(problem.message.starts_with("outdated: "), "{problem}");
+        assert!(problem.headline().starts_with("outdated: "), "{problem}");
         assert!(
             problem.hint.is_some_and(|it| it.contains(replacement)),
             "{line}"

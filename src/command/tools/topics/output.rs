@@ -3,7 +3,7 @@
 //! Simplifications: topics are described in scenario order, where the real tool iterates a hash
 //! map; `TopicId` is derived from the name and the seed; `Configs` is not in hash order.
 
-use crate::command::problem::CommandProblem;
+use crate::command::problem::Problem;
 use crate::command::reply::Reply;
 use crate::command::tools::common::{all_topics, broker_ids, joined, topic_name, uuid};
 use crate::compact::Sort;
@@ -17,8 +17,8 @@ use crate::sim::view::PartitionView;
 use crate::text::strings::escaped;
 
 /// Wraps an error text as a `kafka-topics.sh` failure that spans the whole `line`.
-pub fn refusal(text: &str, line: &str) -> CommandProblem {
-    CommandProblem::new(
+pub fn refusal(text: &str, line: &str) -> Problem {
+    Problem::new(
         format!("{TOPICS_COMMAND_ERROR}{text}"),
         0..line.trim_end().len(),
     )

@@ -38,7 +38,7 @@ pub(super) fn split_matches(mut cv: Cv<'_, Data>) -> ValX<'_, Val> {
     parts.map_err(|stop| match stop {
         // Unlike an error, a halt cannot be caught.
         _ if work::spend(1, 1).is_err() => Exn::halt(1),
-        Stop::Refused(it) if it.kind == Kind::Failed => Error::str(it.detail.message).into(),
+        Stop::Refused(it) if it.kind == Kind::Failed => Error::str(it.message).into(),
         _ => Exn::halt(HALT_PATTERN),
     })
 }
