@@ -28,6 +28,15 @@ fn trace_events_have_structured_fields_and_a_readable_message() {
 }
 
 #[test]
+fn trace_kind_selects_the_end_of_a_fault() {
+    // The rack is killed at 10 s for 30 s.
+    let lines = traced("rack-outage --until 41s --trace-kind fault-ended");
+    assert_eq!(lines.len(), 1);
+    assert_eq!(lines[0]["command"], "broker kill rack:a --for 30s");
+    assert_eq!(lines[0]["at_seconds"], 40.0);
+}
+
+#[test]
 fn tracing_changes_neither_digest_nor_report() {
     let folder = tempfile::tempdir().unwrap();
     let mut run = kdrill_run("zombie --format json --trace facts");

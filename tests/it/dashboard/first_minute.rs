@@ -109,6 +109,19 @@ fn every_preview_has_the_whole_question_and_a_blind_one_has_no_source() {
 }
 
 #[test]
+fn the_preview_lists_faults_with_a_duration_and_restarts() {
+    let mut picker = Picker::new(Settings::default().looks());
+    picker.select("rack-outage");
+    let mut buffer = Buffer::empty(Rect::new(0, 0, 200, 60));
+    picker::draw(&mut buffer, &picker);
+
+    let described = text::of_buffer(&buffer);
+    for fault in ["broker kill rack:a --for 30s", "broker restart rack:b"] {
+        assert!(described.contains(fault), "{described}");
+    }
+}
+
+#[test]
 fn a_set_option_typed_at_the_prompt_equals_the_what_if_command() {
     const CHANGE: &str = "cluster.link.rtt=20ms";
     let digest = |line: &str| {
