@@ -31,10 +31,10 @@ mod verbs;
 pub mod words;
 
 pub use complete::{COMPLETIONS_MAX, Completion, complete};
-pub(crate) use deferred::parse_served_action;
+pub(crate) use deferred::parse_served_operation;
 pub(crate) use deploy::{hosts, parse_deploy, producer_keys};
 pub use names::Names;
-pub use parse::parse_action;
+pub use parse::parse_operation;
 pub(crate) use parse::{Bootstrap, Parsed, parse_invocation, parse_line};
 pub use problem::Problem;
 pub(crate) use problem::{Kind, Missing, Resembles};
@@ -44,4 +44,4 @@ pub use render::render;
 pub(crate) use reply::Reply;
 pub(crate) use setting::{ClientVersion, expand_set, join};
 pub use tools::configs::output::completed;
-pub use tools::render_action;
+pub use tools::render_operation;

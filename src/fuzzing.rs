@@ -92,8 +92,8 @@ pub fn commands(text: &str) {
         .expect("in the library")
         .names()
     });
-    match command::parse_action(text, &NAMES) {
-        Ok(parsed) => assert!(!command::render_action(&parsed, &NAMES).is_empty()),
+    match command::parse_operation(text, &NAMES) {
+        Ok(parsed) => assert!(!command::render_operation(&parsed, &NAMES).is_empty()),
         Err(problem) => assert!(text.get(problem.range).is_some()),
     }
     let _others = (

@@ -401,7 +401,7 @@ impl Session {
         let line = if secrets::spans(line).is_empty() && !invocation.has_roles {
             line.to_owned()
         } else {
-            command::render_action(&operation, &self.names)
+            command::render_operation(&operation, &self.names)
         };
         self.check_real(&operation, &line)?;
         self.prepare_for(&operation)

@@ -6,7 +6,7 @@
 use super::grammar::Lasting;
 use super::mentions::{self, NameKind};
 use super::names::Names;
-use super::parse::{Binding, Parsed, Resolver, parse_action, resolve};
+use super::parse::{Binding, Parsed, Resolver, parse_operation, resolve};
 use super::problem::Problem;
 use crate::secrets::masked;
 use crate::sim::Simulation;
@@ -15,7 +15,7 @@ use crate::sim::command::operation::{Deferred, Operation};
 use crate::sim::config::Peer;
 
 impl Resolver<'_> {
-    /// Replaces what was parsed with provisional names by a step that parses the line again.
+    /// Replaces what was parsed with provisional names by a command that parses the line again.
     pub(super) fn defer(&self, provisional: Parsed) -> Result<Parsed, Problem> {
         let is_read = |operation: &Operation| {
             matches!(
@@ -36,12 +36,12 @@ impl Resolver<'_> {
             .flat_map(Command::endpoints)
             .collect();
         clients.retain(|peer| !matches!(peer, Peer::Broker(_)));
-        let step = Command::Deferred(Deferred {
+        let command = Command::Deferred(Deferred {
             resolve: resolve_now,
             clients,
         });
         let duration = operation.duration;
-        let mut parsed = self.operation(vec![step], Lasting { duration })?;
+        let mut parsed = self.operation(vec![command], Lasting { duration })?;
         if let Parsed::Operation(operation, _) = &mut parsed {
             operation.line = masked(&operation.line);
         }
@@ -51,8 +51,8 @@ impl Resolver<'_> {
 
 /// Parses a line of a timeline for real clients, which may create the topics, consumer groups and
 /// transactional ids that it names.
-pub(crate) fn parse_served_action(line: &str, names: &Names) -> Result<Operation, Problem> {
-    let known = parse_action(line, names);
+pub(crate) fn parse_served_operation(line: &str, names: &Names) -> Result<Operation, Problem> {
+    let known = parse_operation(line, names);
     let mentions = mentions::in_command(line, 0..line.len());
     let is_complete = known
         .as_ref()

@@ -37,9 +37,11 @@ type Resolved = Result<Parsed, Problem>;
 pub(super) const PERMANENT: Lasting = Lasting { duration: None };
 
 impl Resolver<'_> {
-    /// Wraps `steps` in an operation, or in a plain `Command` if one suffices.
+    /// The operation of these commands. It keeps the typed line, unless there is a canonical one.
     pub(super) fn operation(&self, steps: Vec<Command>, Lasting { duration }: Lasting) -> Resolved {
-        if let ([command], None) = (steps.as_slice(), duration) {
+        if let ([command], None) = (steps.as_slice(), duration)
+            && command.has_own_fact()
+        {
             return Ok(command.clone().into());
         }
         if duration.is_some_and(|it| it == SimSpan::ZERO || it > DURATION_MAX) {

@@ -388,7 +388,7 @@ impl Names {
     }
 
     /// Takes the properties and transactional ids that an action gives to producers.
-    pub(crate) fn follow_action(&mut self, action: &Operation) {
+    pub(crate) fn follow_operation(&mut self, action: &Operation) {
         for deploy in action.client_changes() {
             let Target::Producers(producers) = &deploy.target else {
                 continue;

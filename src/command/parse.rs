@@ -86,7 +86,7 @@ impl From<Command> for Parsed {
 }
 
 /// Parses one line of a timeline.
-pub fn parse_action(line: &str, names: &Names) -> Result<Operation, Problem> {
+pub fn parse_operation(line: &str, names: &Names) -> Result<Operation, Problem> {
     match parse_line(line, names)? {
         Parsed::Operation(action, _) => Ok(action),
         Parsed::Query(query) => {

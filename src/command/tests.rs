@@ -28,7 +28,7 @@ fn names() -> Names {
 
 /// Parses a line that stands for one command.
 pub(super) fn parse(line: &str, names: &Names) -> Result<Command, Problem> {
-    let command = parse_action(line, names)?.command().cloned();
+    let command = parse_operation(line, names)?.command().cloned();
     command.ok_or_else(|| Problem::new("this is not one command", 0..line.len()))
 }
 

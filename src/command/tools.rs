@@ -162,13 +162,13 @@ impl Tool {
 }
 
 impl Resolver<'_> {
-    /// A tool's change. If `output` fails, the steps are not applied.
+    /// A tool's change. If `output` fails, the commands are not applied.
     fn change(
         &self,
-        steps: Vec<Command>,
+        commands: Vec<Command>,
         output: impl Fn(&Simulation) -> Result<Reply, String> + 'static,
     ) -> Result<Parsed, Problem> {
-        let mut parsed = self.operation(steps, PERMANENT)?;
+        let mut parsed = self.operation(commands, PERMANENT)?;
         if let Parsed::Operation(_, own) = &mut parsed {
             *own = Some(Box::new(output));
         }
@@ -177,7 +177,7 @@ impl Resolver<'_> {
 }
 
 /// The line that parses to this action.
-pub fn render_action(action: &Operation, names: &Names) -> String {
+pub fn render_operation(action: &Operation, names: &Names) -> String {
     let line = || action.line.clone();
     action
         .command()

@@ -69,7 +69,9 @@ impl Insight {
             };
             let circumstances = Circumstances {
                 ending: &insight.ending(simulation),
-                has_stopped_broker: insight.applied_steps().any(|(_, step)| stops_broker(step)),
+                has_stopped_broker: insight
+                    .applied_commands()
+                    .any(|(_, step)| stops_broker(step)),
             };
             judge.finish(records, &insight.monitor, circumstances);
         });
@@ -131,6 +133,6 @@ impl Insight {
     }
 
     pub(crate) fn calm(&self, simulation: &Simulation) -> Calm {
-        ending::calm(simulation, self.applied_steps())
+        ending::calm(simulation, self.applied_commands())
     }
 }

@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::command::render_action;
+use crate::command::render_operation;
 use crate::scenario::Scenario;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -31,7 +31,7 @@ pub(crate) fn split(
     config.timeline.retain(|entry| {
         let stays = planned.next_if_eq(&entry).is_some();
         if !stays {
-            journal.push_back((entry.0, render_action(&entry.1, &names)));
+            journal.push_back((entry.0, render_operation(&entry.1, &names)));
         }
         stays
     });
@@ -53,7 +53,7 @@ pub(crate) fn split(
     config.consumers = consumers;
     let timeline = &original.config.timeline;
     while let Some((_, action)) = timeline.iter().find(|(_, one)| config.lacks_slot_for(one)) {
-        config.admit_action(action);
+        config.admit_operation(action);
     }
     saved.name.clone_from(&original.name);
     Ok((saved, journal))

@@ -125,7 +125,7 @@ impl Playbook {
     /// [`Self::calls_for`] where the host has no fault. Starting a broker is no reason to restart
     /// it while it is healthy.
     pub(super) fn calls_for_on_healthy(&self, typed: &Meaning) -> bool {
-        let is_restart = |step: &Command| matches!(step, Command::RestartBroker(_));
+        let is_restart = |command: &Command| matches!(command, Command::RestartBroker(_));
         self.calls_for(typed)
             && (typed.verb != Verb::RestartBroker || self.prescribed().any(is_restart))
     }

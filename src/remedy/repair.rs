@@ -3,9 +3,9 @@
 use super::Remedy;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
 
-/// The remedy that a replay without this step tests.
-pub(crate) fn repair_of(step: &Command) -> Remedy {
-    match step {
+/// The remedy that a replay without this command tests.
+pub(crate) fn repair_of(command: &Command) -> Remedy {
+    match command {
         Command::SetClient { .. }
         | Command::SetTopic { .. }
         | Command::SetBroker { .. }
@@ -39,7 +39,7 @@ pub(crate) fn repair_of(step: &Command) -> Remedy {
         Command::Address(..) => Remedy::CorrectAddress,
         Command::RestartBroker(_) | Command::RestartInTurn(_) => Remedy::RestoreBroker,
         Command::DelayRequest(_) | Command::IdleTimeout(..) => Remedy::RepairNetwork,
-        _ if step.growth().is_some() => Remedy::KeepPartitions,
+        _ if command.growth().is_some() => Remedy::KeepPartitions,
         _ => Remedy::AvoidCommand,
     }
 }

@@ -10,7 +10,7 @@
 
 use std::path::Path;
 
-use crate::command::render_action;
+use crate::command::render_operation;
 use crate::compact::Sort;
 use crate::rehearsal::log::Scheduled;
 use crate::sim::command::Command;
@@ -140,7 +140,7 @@ impl Timeline {
         }
         let original = timeline
             .filter(|(at, _)| *at <= end)
-            .map(|(at, command)| entry(*at, &render_action(command, &names)));
+            .map(|(at, command)| entry(*at, &render_operation(command, &names)));
         Self {
             original: original.collect(),
             typed: typed.iter().map(|it| entry(it.at, &it.line)).collect(),

@@ -13,7 +13,7 @@ use super::short_name::{full_paths, short};
 use super::sources::Sources;
 use super::tree::{Node, Table, Value};
 use crate::command::units::duration;
-use crate::command::{Names, parse_action, render_action};
+use crate::command::{Names, parse_operation, render_operation};
 use crate::compact::{SortedMap, push_new};
 use crate::secrets::masked;
 use crate::sim::config::Config;
@@ -144,8 +144,8 @@ impl Document {
             // A saved run spells each command in the standard way.
             let names = Names::planned(config);
             for (_, line) in old.iter_mut().chain(&mut new) {
-                if let Ok(operation) = parse_action(line, &names) {
-                    *line = render_action(&operation, &names);
+                if let Ok(operation) = parse_operation(line, &names) {
+                    *line = render_operation(&operation, &names);
                 }
             }
             found.extend(timeline_differences(

@@ -2,7 +2,7 @@
 
 use super::Session;
 use super::faults::Fault;
-use crate::command::render_action;
+use crate::command::render_operation;
 use crate::insight::diagnosis::triage::Triage;
 use crate::insight::observation::names;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind};
@@ -81,7 +81,7 @@ impl Session {
         let is_given = |at| self.has_typed_at(at) || self.timeline_times().any(|it| it == at);
         let refusals = self.insight.commands.refusals.iter();
         refusals.filter(move |it| is_given(it.at)).map(|refusal| {
-            let line = masked(&render_action(&refusal.operation, &self.names));
+            let line = masked(&render_operation(&refusal.operation, &self.names));
             let summary = format!("`{line}` at {} was refused", short_time(refusal.at));
             let reason = refusal.reason.lines().next().unwrap_or_default();
             Caveat::new(
@@ -162,14 +162,14 @@ impl Session {
             return Vec::new();
         }
 
-        let misses = |step: &Command| match *step {
+        let misses = |command: &Command| match *command {
             Command::Broker(broker, _)
             | Command::SwallowResponses { broker, .. }
             | Command::RestartBroker(broker)
             | Command::RestartInTurn(broker)
             | Command::ResizeDisk(broker, _)
             | Command::ResizeHeap(broker, _) => idle.contains(&Peer::Broker(broker)),
-            _ => step.endpoints().iter().any(|it| idle.contains(it)),
+            _ => command.endpoints().iter().any(|it| idle.contains(it)),
         };
         // A client can still wait for such a broker's metadata.
         let triage = std::cell::LazyCell::new(|| Triage::of(&self.simulation, &self.insight, None));

@@ -6,7 +6,7 @@ pub(crate) mod triggers;
 
 use std::sync::Arc;
 
-use crate::command::render_action;
+use crate::command::render_operation;
 use crate::compact::{Sort, SortedMap, push_new};
 use crate::insight::diagnosis::triage::ProblemHarm;
 use crate::insight::observation::events::action;
@@ -155,7 +155,7 @@ pub(crate) fn ended_at(faults: &[Fault], now: SimTime) -> Option<SimTime> {
 
 /// The index of the fault that applied this step.
 pub(crate) fn find(faults: &[Fault], (at, step): (SimTime, &Command)) -> Option<usize> {
-    // The engine reports some steps in another form, such as a restart as a stop.
+    // The engine reports some commands in another form, such as a restart as a stop.
     let is_exact = |fault: &Fault| fault.acts_at(at) && fault.steps().contains(step);
     let is_rewritten = |fault: &Fault| {
         let is_indirect = |step: &Command| {
@@ -210,7 +210,7 @@ impl Session {
         let timeline = self.spec.scenario.config.timeline.iter();
         let timeline = timeline.map(|(at, operation)| Scheduled {
             at: *at,
-            line: render_action(operation, &self.names),
+            line: render_operation(operation, &self.names),
             operation: Arc::new(operation.clone()),
         });
         let typed = self.journal().iter().cloned();
@@ -225,7 +225,7 @@ impl Session {
         // Later commands count too, because they end a fault as `--for` would.
         let mut pairing = pairing::Pairing::new(&self.spec.scenario.config, config);
         for command in commands {
-            let steps = self.resolved_steps(&command);
+            let steps = self.resolved_commands(&command);
             let summary = match &steps[..] {
                 [it @ Command::Reassign(Reassign::Execute { .. })] => action::words(it, config),
                 _ => None,
@@ -269,14 +269,14 @@ impl Session {
         refusals.any(|it| it.at == fault.at && it.operation.commands == fault.steps())
     }
 
-    /// A command with a name such as `coordinator:GROUP` has its steps only once it is applied.
-    fn resolved_steps(&self, command: &Scheduled) -> Vec<Command> {
+    /// A command with a name such as `coordinator:GROUP` has its commands only once it is applied.
+    fn resolved_commands(&self, command: &Scheduled) -> Vec<Command> {
         let is_kill = |it: &&Command| matches!(it, Command::KillCoordinator(_));
-        let mut applied = self.insight.steps_at(command.at);
+        let mut applied = self.insight.commands_at(command.at);
         match &command.operation.commands[..] {
             [Command::Deferred(_)] => applied.cloned().collect(),
             [step] if is_kill(&step) => vec![applied.find(is_kill).unwrap_or(step).clone()],
-            steps => steps.to_vec(),
+            commands => commands.to_vec(),
         }
     }
 

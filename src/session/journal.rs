@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::command::{Problem, render_action};
+use crate::command::{Problem, render_operation};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
@@ -98,7 +98,7 @@ impl Session {
         self.simulation.pin_rollback(&mut operation);
         Scheduled {
             at: self.now() + delay,
-            line: render_action(&operation, &self.names),
+            line: render_operation(&operation, &self.names),
             operation: Arc::new(operation),
         }
     }

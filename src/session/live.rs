@@ -6,7 +6,7 @@ pub(crate) mod faults;
 use std::path::PathBuf;
 
 use super::Session;
-use crate::command::render_action;
+use crate::command::render_operation;
 use crate::insight::observation::real_clients::{Gauge, RealClients, TimelineStart};
 use crate::os::interrupt::Interrupted;
 use crate::scenario::served::{Served, placeholders};
@@ -122,7 +122,7 @@ impl Session {
                 self.simulation
                     .check_operation_is_simulated(operation)
                     .err()?;
-                let line = render_action(operation, &self.names);
+                let line = render_operation(operation, &self.names);
                 Some(format!("the command at {at}: {line}"))
             });
         expectations.chain(commands).collect()

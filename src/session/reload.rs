@@ -3,7 +3,7 @@
 use super::narration::summarized;
 use super::spec::RunSpec;
 use super::{Memory, Session};
-use crate::command::{Names, parse_action};
+use crate::command::{Names, parse_operation};
 use crate::rehearsal::log::{CommandLog, Entry, Kind, Scheduled};
 use crate::scenario::{Flag, Overrides, Scenario};
 use crate::sim::config::Config;
@@ -96,7 +96,7 @@ fn retyped<'a>(commands: &'a [Scheduled], config: &Config) -> (CommandLog, Vec<&
     let mut dropped = Vec::new();
     for command in commands {
         let Scheduled { at, line, .. } = command;
-        let parsed = parse_action(line, &names).ok().filter(|operation| {
+        let parsed = parse_operation(line, &names).ok().filter(|operation| {
             let earlier = log
                 .schedule()
                 .iter()
@@ -113,13 +113,13 @@ fn retyped<'a>(commands: &'a [Scheduled], config: &Config) -> (CommandLog, Vec<&
         let meanings = operation.meanings(&config);
         let growth = operation.command().filter(|it| it.growth().is_some());
         if growth.is_some() || config.lacks_slot_for(&operation) {
-            config.admit_action(&operation);
+            config.admit_operation(&operation);
             config
                 .timeline
                 .extend(growth.map(|it| (*at, it.clone().into())));
             names = Names::planned(&config);
         }
-        names.follow_action(&operation);
+        names.follow_operation(&operation);
         let scheduled = Scheduled {
             operation: operation.into(),
             ..command.clone()

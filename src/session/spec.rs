@@ -65,7 +65,7 @@ impl RunSpec {
         }
         let mut config = Config::clone(&scenario.config);
         for operation in &typed {
-            config.admit_action(operation);
+            config.admit_operation(operation);
         }
         scenario.prepared_for(&typed, &config)
     }

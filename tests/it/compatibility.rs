@@ -77,7 +77,7 @@ fn a_released_saved_session_loads_with_its_timeline_cluster_and_producer() {
             format!(
                 "{} {}",
                 at.as_seconds(),
-                kdrill::command::render_action(it, &saved.names())
+                kdrill::command::render_operation(it, &saved.names())
             )
         })
         .collect();

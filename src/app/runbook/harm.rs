@@ -50,11 +50,11 @@ const fn exceeds(records: u64, anyway: u64) -> bool {
 fn unsimulated(session: &Session) -> Vec<String> {
     let mut keys = SortedSet::<&str>::new();
     let commands = session.journal().iter();
-    for step in commands.flat_map(|it| &it.operation.commands) {
-        match step {
+    for command in commands.flat_map(|it| &it.operation.commands) {
+        match command {
             Command::StoreQuota(_, key, Some(_)) => keys.extend([&key[..]]),
             _ => {
-                let own = step.unsimulated_keys(session.simulation().config());
+                let own = command.unsimulated_keys(session.simulation().config());
                 keys.extend(own.into_iter().map(String::as_str));
             }
         }

@@ -274,8 +274,8 @@ impl Resolver<'_> {
             .into());
         }
         if flags.remove {
-            let steps = vec![Command::RemoveAcls(filter)];
-            return self.change(steps, |it| authorizer(it).map(|_| Reply::default()));
+            let commands = vec![Command::RemoveAcls(filter)];
+            return self.change(commands, |it| authorizer(it).map(|_| Reply::default()));
         }
         let acls = filter.patterns.into_iter().flat_map(|it| {
             let kind = if it.matching == Matching::Prefixed {
@@ -298,8 +298,8 @@ impl Resolver<'_> {
                 })
         });
         let acls: Vec<_> = acls.collect();
-        let steps = vec![Command::AddAcls(acls.clone())];
-        self.change(steps, move |it| added(&acls, it).map(Reply::from))
+        let commands = vec![Command::AddAcls(acls.clone())];
+        self.change(commands, move |it| added(&acls, it).map(Reply::from))
     }
 }
 

@@ -118,8 +118,8 @@ impl Resolver<'_> {
             election,
             partition,
         });
-        let steps = elections.collect();
-        self.change(steps, move |it| {
+        let commands = elections.collect();
+        self.change(commands, move |it| {
             outcome(election, &partitions, it).map(Into::into)
         })
     }

@@ -117,7 +117,7 @@ pub(super) fn keep_running(draft: &mut Draft<'_>) {
 pub(super) fn rolled(run: &Session, causes: &[&Fault]) -> Option<Fix> {
     let brokers_of = |operation: &Operation| -> Option<Vec<String>> {
         let is_group_stop = operation.duration.is_some() && operation.commands.len() > 1;
-        let id_of = |step: &Command| match *step {
+        let id_of = |command: &Command| match *command {
             Command::RestartBroker(it) => Some(it),
             Command::Broker(it, BrokerFault::Stop) if is_group_stop => Some(it),
             _ => None,
@@ -166,7 +166,7 @@ fn restarts(draft: &Draft<'_>) -> Vec<Fault> {
         [Command::Broker(_, BrokerFault::Stop | BrokerFault::Kill { .. })] => {
             fault.duration().is_some()
         }
-        steps => matches!(steps, [Command::RestartBroker(_)]),
+        commands => matches!(commands, [Command::RestartBroker(_)]),
     });
     if faults.len() < 2 {
         faults.clear();

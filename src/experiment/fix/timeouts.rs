@@ -47,7 +47,7 @@ pub(super) fn outage_ms(draft: &Draft<'_>) -> u64 {
 
 /// TCP's backoff can double a cut, until a request times out and the client reconnects.
 fn backoff_ms_max(draft: &Draft<'_>) -> u64 {
-    let mut steps = draft
+    let mut commands = draft
         .causes
         .iter()
         .filter(|it| it.duration().is_some())
@@ -56,7 +56,7 @@ fn backoff_ms_max(draft: &Draft<'_>) -> u64 {
         Library::Python(it) => it.expires_with_request(),
         _ => false,
     };
-    if !steps.any(|it| matches!(it, Command::Link(_, _, LinkFault::Cut))) {
+    if !commands.any(|it| matches!(it, Command::Link(_, _, LinkFault::Cut))) {
         0
     } else if draft.services.iter().any(has_one_timeout) {
         RETRANSMISSION_MS_MAX
@@ -220,8 +220,8 @@ pub(super) fn faster_isr_shrink(draft: &mut Draft<'_>) {
 
 pub(super) fn close_idle(draft: &mut Draft<'_>) {
     let config = &draft.run.scenario().config;
-    let steps = config.timeline.iter().flat_map(|(_, it)| &it.commands);
-    let added = steps.filter_map(|step| match *step {
+    let commands = config.timeline.iter().flat_map(|(_, it)| &it.commands);
+    let added = commands.filter_map(|command| match *command {
         Command::IdleTimeout(_, _, timeout) => timeout,
         _ => None,
     });

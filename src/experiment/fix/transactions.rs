@@ -199,14 +199,15 @@ pub(super) fn shorter_transactions(draft: &mut Draft<'_>) {
     ]
     .into_iter()
     .any(|it| draft.part.cause.has_condition(it));
-    let stopped = draft
-        .causes
-        .iter()
-        .flat_map(|it| it.steps())
-        .filter_map(|step| match *step {
-            Command::Producer(producer, _) if is_about_transaction => Some(producer),
-            _ => None,
-        });
+    let stopped =
+        draft
+            .causes
+            .iter()
+            .flat_map(|it| it.steps())
+            .filter_map(|command| match *command {
+                Command::Producer(producer, _) if is_about_transaction => Some(producer),
+                _ => None,
+            });
 
     draft.services = services_of(draft.run, stopped);
     draft.each_service(|service| {

@@ -169,8 +169,9 @@ pub(crate) fn calm<'a>(
     steps: impl Iterator<Item = (SimTime, &'a Command)> + Clone,
 ) -> Calm {
     let changed = last_change(simulation, steps.clone().map(|(at, _)| at));
-    let commands =
-        steps.filter(|(_, step)| !matches!(step, Command::SetRate { .. } | Command::RevertRate(_)));
+    let commands = steps.filter(|(_, command)| {
+        !matches!(command, Command::SetRate { .. } | Command::RevertRate(_))
+    });
     Calm {
         unchanged: simulation.now().since(changed),
         undisturbed: simulation

@@ -19,15 +19,20 @@ pub(crate) struct Effect {
     pub(crate) after: Value,
 }
 
-/// The effects of a step on `state`. Some may leave a value as it is.
-pub(super) fn of(step: &Command, state: &State, healthy: &State, config: &Config) -> Vec<Effect> {
+/// The effects of a command on `state`. Some may leave a value as it is.
+pub(super) fn of(
+    command: &Command,
+    state: &State,
+    healthy: &State,
+    config: &Config,
+) -> Vec<Effect> {
     let mut effects = Effects {
         state,
         healthy,
         config,
         all: Vec::new(),
     };
-    effects.step(step);
+    effects.step(command);
     effects.all
 }
 
@@ -59,11 +64,11 @@ impl Effects<'_> {
         }
     }
 
-    fn step(&mut self, step: &Command) {
-        for assignment in step.effects(self.config).assignments {
-            self.assign(assignment, step);
+    fn step(&mut self, command: &Command) {
+        for assignment in command.effects(self.config).assignments {
+            self.assign(assignment, command);
         }
-        match *step {
+        match *command {
             Command::RemoveAcls(ref filter) => self.each(
                 |it| matches!(it, Property::Acl(acl) if filter.selects(acl)),
                 &Value::Unset,
@@ -87,13 +92,13 @@ impl Effects<'_> {
     }
 
     /// Adds an assignment in the form that a [`State`] has.
-    fn assign(&mut self, assignment: Assignment, step: &Command) {
+    fn assign(&mut self, assignment: Assignment, command: &Command) {
         let Assignment {
             property,
             aspect,
             value,
         } = assignment;
-        match (&property, step) {
+        match (&property, command) {
             (
                 &Property::Process(Peer::Group(group)),
                 &(Command::Group(_, fault) | Command::Consumer(_, fault)),

@@ -64,9 +64,9 @@ pub(crate) struct Harm {
 }
 
 impl Risk {
-    /// The risks of a step that has these effects.
+    /// The risks of a command that has these effects.
     pub(super) fn of(
-        step: &Command,
+        command: &Command,
         effects: &[Effect],
         healthy: &State,
         config: &Config,
@@ -77,7 +77,7 @@ impl Risk {
             Some(ResetTo::Latest) => vec![Self::Skipped(group)],
             _ => vec![Self::Skipped(group), Self::Repeated(group)],
         };
-        let mut risks = match *step {
+        let mut risks = match *command {
             Command::ResetGroups(ref reset) => {
                 let to = match reset.to {
                     ResetTarget::Position(to) => Some(to),
@@ -300,14 +300,14 @@ impl Harm {
     /// Sentences on how to avoid it, where its command does not make that obvious.
     pub(super) fn advice(&self, entry: &Entry, simulation: &Simulation) -> Option<&'static str> {
         let now = simulation.epoch_ms(entry.at);
-        let is_future = |step: &Command| match step {
+        let is_future = |command: &Command| match command {
             Command::ResetGroups(it) => matches!(it.to, ResetTarget::Datetime(ms) if now < ms),
             _ => false,
         };
-        let mut steps = entry.operation.iter().flat_map(|it| &it.commands);
+        let mut commands = entry.operation.iter().flat_map(|it| &it.commands);
         match self.risk {
             Risk::SkippedAtStart(_) => Some(NEW_PARTITIONS_ADVICE),
-            Risk::Skipped(_) if steps.any(is_future) => Some(
+            Risk::Skipped(_) if commands.any(is_future) => Some(
                 "Its date is in the simulation's future, so the group went to the end. \
                  To test a past date, give the scenario a later `start`.",
             ),

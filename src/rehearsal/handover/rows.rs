@@ -50,7 +50,7 @@ impl Survey<'_> {
         for (index, entry) in self.entries.iter().enumerate() {
             let steps = entry.operation.iter().flat_map(|it| &it.commands);
             for (step, effects) in steps.zip(&entry.impact.effects) {
-                builder.add_step(index, step, effects);
+                builder.add_command(index, step, effects);
             }
         }
         let withheld = builder.add_pauses();
@@ -202,10 +202,10 @@ impl Builder<'_> {
         }
     }
 
-    fn add_step(&mut self, index: usize, step: &Command, effects: &[Effect]) {
+    fn add_command(&mut self, index: usize, command: &Command, effects: &[Effect]) {
         let survey = self.survey;
         let entry = &survey.entries[index];
-        let mut is_judged = self.add_kill(index, step);
+        let mut is_judged = self.add_kill(index, command);
         for Effect {
             property,
             before,
@@ -219,14 +219,14 @@ impl Builder<'_> {
                 // The deleted records have a row already.
                 return;
             } else if survey.is_different(property) && survey.writer(property) == Some(index) {
-                let standing = self.rule.judge(property, now, step, entry);
+                let standing = self.rule.judge(property, now, command, entry);
                 self.add_difference(Some(index), standing, property);
                 is_judged = true;
             } else if survey.is_healthy(property, after) {
                 // It repairs a fault, or undoes an earlier command.
                 is_judged |= !survey.is_healthy(property, before);
             } else if before != after {
-                let standing = self.rule.judge(property, after, step, entry);
+                let standing = self.rule.judge(property, after, command, entry);
                 let is_still_weak =
                     survey.is_different(property) && self.rule.weakness(property, now).is_some();
                 if standing.is_weaker() && !is_still_weak {
@@ -251,18 +251,21 @@ impl Builder<'_> {
                 is_judged |= is_setting || !standing.is_needless();
             }
         }
-        if let Command::Produce(tool) = step {
+        if let Command::Produce(tool) = command {
             self.add_test_records(index, tool);
         } else if !is_judged {
-            for meaning in step.meanings(survey.config()) {
+            for meaning in command.meanings(survey.config()) {
                 self.add_disruption(index, &meaning);
             }
         }
     }
 
-    /// Charges for killing a broker that could have shut down, and returns whether the step does.
-    fn add_kill(&mut self, index: usize, step: &Command) -> bool {
-        let Some(broker) = self.rule.needless_kill(step, &self.survey.entries[index]) else {
+    /// Charges for killing a broker that could have shut down, and returns whether the command does.
+    fn add_kill(&mut self, index: usize, command: &Command) -> bool {
+        let Some(broker) = self
+            .rule
+            .needless_kill(command, &self.survey.entries[index])
+        else {
             return false;
         };
         let part = PropertyOwner::Host(Peer::Broker(broker));

@@ -81,12 +81,12 @@ impl<'a> Rule<'a> {
             .filter(move |it| safety::has_same_effect(&it.property, property))
     }
 
-    /// Judges a value other than the healthy one, which `step` of `entry` has set.
+    /// Judges a value other than the healthy one, which `command` of `entry` has set.
     pub(super) fn judge(
         &self,
         property: &Property,
         value: &Value,
-        step: &Command,
+        command: &Command,
         entry: &Entry,
     ) -> Standing {
         if let Some(weakness) = self.weakness(property, value) {
@@ -115,7 +115,7 @@ impl<'a> Rule<'a> {
             && self.survey.rehearsal.recovery.is_none_or(|it| it.is_undone)
         {
             Standing::Unrelated
-        } else if self.is_containment(property, value, step, entry) {
+        } else if self.is_containment(property, value, command, entry) {
             Standing::Containment
         } else if is_called_for || self.addresses_fault(property, value, entry) {
             Standing::Fix
@@ -258,7 +258,7 @@ impl<'a> Rule<'a> {
         &self,
         property: &Property,
         value: &Value,
-        step: &Command,
+        command: &Command,
         entry: &Entry,
     ) -> bool {
         let is_limit = match (property, value, self.survey.healthy.get(property)) {
@@ -274,7 +274,7 @@ impl<'a> Rule<'a> {
             }
 
             (Property::Setting(_, key), ..) => {
-                key == RATE || matches!(step, Command::Deploy(it) if it.rollback.is_some())
+                key == RATE || matches!(command, Command::Deploy(it) if it.rollback.is_some())
             }
             (Property::Acl(acl), ..) => {
                 (acl.permission == Permission::Deny) == (*value == Value::Set)

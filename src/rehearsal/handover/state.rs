@@ -177,7 +177,7 @@ impl State {
             .group_indices()
             .for_each(|it| state.add_group(it, simulation));
         state.add_access(simulation);
-        for (_, step) in insight.applied_steps() {
+        for (_, step) in insight.applied_commands() {
             state.add_network(step, simulation);
         }
         state
@@ -467,9 +467,9 @@ impl State {
         );
     }
 
-    /// Reads the part of the network that a step has named. A fleet has too many links to list.
-    fn add_network(&mut self, step: &Command, simulation: &Simulation) {
-        match *step {
+    /// Reads the part of the network that a command has named. A fleet has too many links to list.
+    fn add_network(&mut self, command: &Command, simulation: &Simulation) {
+        match *command {
             Command::Link(a, b, fault) if !matches!(fault, LinkFault::Heal | LinkFault::Reset) => {
                 let value = match simulation.link_state(a, b) {
                     LinkState::Up => Value::Unset,

@@ -160,19 +160,19 @@ impl<'a> Survey<'a> {
             struck: SortedSet::new(),
         };
         let period = survey.healthy.at..=now;
-        for (at, step) in insight
-            .applied_steps()
+        for (at, command) in insight
+            .applied_commands()
             .filter(|(at, _)| period.contains(at))
         {
             if !log
                 .schedule()
                 .iter()
-                .any(|it| it.at == at && it.operation.commands.contains(step))
+                .any(|it| it.at == at && it.operation.commands.contains(command))
             {
-                survey.add_timeline_step(at, step);
+                survey.add_timeline_command(at, command);
             }
         }
-        // The engine applies a command of this instant with its next step.
+        // The engine applies a command of this instant with its next command.
         let is_pending =
             |it: &&Entry| it.team().is_none() && (it.is_in_progress(now) || it.at == now);
         for effect in survey
@@ -188,7 +188,7 @@ impl<'a> Survey<'a> {
         survey
     }
 
-    fn add_timeline_step(&mut self, at: SimTime, step: &Command) {
+    fn add_timeline_command(&mut self, at: SimTime, step: &Command) {
         let playbook = self.playbook();
         for Effect {
             property, after, ..
@@ -210,8 +210,8 @@ impl<'a> Survey<'a> {
         self.simulation.config()
     }
 
-    pub(super) fn effects(&self, step: &Command) -> Vec<Effect> {
-        effects::of(step, &self.state, &self.healthy, self.config())
+    pub(super) fn effects(&self, command: &Command) -> Vec<Effect> {
+        effects::of(command, &self.state, &self.healthy, self.config())
     }
 
     /// The impact of steps that an operator or a team starts now.

@@ -203,16 +203,16 @@ pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &
         .note(note.at(root.span_of("cluster"), "").hint(hint));
 }
 
-/// Fails if a timeline step cannot work, as far as that is known before the run.
-pub(super) fn check_step(
+/// Fails if a timeline command cannot work, as far as that is known before the run.
+pub(super) fn check_command(
     world: &mut World<'_>,
     config: &Config,
-    step: &Command,
+    command: &Command,
 ) -> Result<(), String> {
-    if let Command::AddAcls(acls) = step {
+    if let Command::AddAcls(acls) = command {
         world.adds_acls |= acls.iter().any(|it| it.permission == Permission::Allow);
     }
-    match step {
+    match command {
         Command::Credential(credential, _) => {
             crate::sim::simulation::health::check_credential(config, credential)
         }

@@ -145,7 +145,7 @@ pub(super) fn steps(
                     operations: parsed.operations,
                 })
         };
-        check_step(world, &fields, &step_names);
+        check_command(world, &fields, &step_names);
         let Some(opens) = opens else {
             continue;
         };
@@ -165,7 +165,7 @@ pub(super) fn steps(
     steps
 }
 
-fn check_step(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str>]) {
+fn check_command(world: &mut World<'_>, fields: &Fields<'_>, earlier: &[Option<&str>]) {
     for key in ["before", "optional"] {
         if fields.has(key) && !fields.has("require") {
             let problem = Problem::new(format!("`{key}` needs `require`"));
@@ -251,7 +251,7 @@ fn team_operation(
     names: &Names,
 ) -> Option<Operation> {
     let operation = reported(world, node, node.as_text()?, |it| {
-        command::parse_action(it, names)
+        command::parse_operation(it, names)
     })?;
     let checked = match operation.command() {
         Some(command) if config.lacks_place_for(command) => {
@@ -260,7 +260,7 @@ fn team_operation(
         _ => operation
             .commands
             .iter()
-            .try_for_each(|step| environment::check_step(world, config, step)),
+            .try_for_each(|step| environment::check_command(world, config, step)),
     };
     if let Err(why) = checked {
         world.problem(Problem::new(why).at(node.span, ""));
@@ -310,7 +310,7 @@ fn reported<T>(
     parse(line).map_err(report).ok()
 }
 
-/// The steps of the timeline entries with `routine = true`. Their errors are reported elsewhere.
+/// The commands of the timeline entries with `routine = true`. Their errors are reported elsewhere.
 pub(super) fn routine(root: Fields<'_>, config: &Config) -> Vec<Command> {
     let names = Names::planned(config);
     let marked = root
@@ -318,7 +318,7 @@ pub(super) fn routine(root: Fields<'_>, config: &Config) -> Vec<Command> {
         .into_iter()
         .filter(|it| it.flag("routine"));
     marked
-        .filter_map(|it| command::parse_action(it.text("do")?, &names).ok())
+        .filter_map(|it| command::parse_operation(it.text("do")?, &names).ok())
         .flat_map(|it| it.commands)
         .collect()
 }

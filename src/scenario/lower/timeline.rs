@@ -47,13 +47,13 @@ pub(super) fn timeline(
             continue;
         }
         let parse_with = match world.clients {
-            Clients::Real => command::parse_served_action,
-            Clients::Simulated => command::parse_action,
+            Clients::Real => command::parse_served_operation,
+            Clients::Simulated => command::parse_operation,
         };
         let parse = || parse_with(line, names).or_else(|_| parse_with(line, &changed));
         let action = newcomer.map_or_else(parse, Ok);
         if let (Ok(action), Some(at)) = (&action, at) {
-            changed.follow_action(action);
+            changed.follow_operation(action);
             changes.push((at, action.clone(), fields.span_of("do")));
         }
         let span = fields.span_of("do");
@@ -89,7 +89,7 @@ fn check(
         _ => operation
             .commands
             .iter()
-            .try_for_each(|step| environment::check_step(world, config, step))
+            .try_for_each(|step| environment::check_command(world, config, step))
             .map_err(|why| Problem::new(why).at(span, "")),
     }
 }
@@ -140,13 +140,13 @@ fn check_deploys(
 fn admit(root: Fields<'_>, config: &mut Config) -> Vec<Option<Operation>> {
     let mut names = Names::of(config);
     let of_line = |fields: &Fields<'_>| {
-        let action = command::parse_action(fields.text("do")?, &names).ok()?;
+        let action = command::parse_operation(fields.text("do")?, &names).ok()?;
         let adds = matches!(
             action.command(),
             Some(Command::CloneProducer { .. } | Command::CreateTopic(_))
         );
         (adds || action.tool_producer().is_some() || config.lacks_slot_for(&action)).then(|| {
-            config.admit_action(&action);
+            config.admit_operation(&action);
             names = Names::of(config);
             action
         })
@@ -180,7 +180,7 @@ fn grown(root: Fields<'_>, names: &Names) -> Names {
     for fields in root.tables("timeline") {
         let command = fields
             .text("do")
-            .map(|line| command::parse_action(line, names));
+            .map(|line| command::parse_operation(line, names));
         let growth = command.and_then(|action| action.ok()?.command()?.growth());
         if let Some((topic, partitions)) = growth
             && grown.partitions_of(topic) < partitions

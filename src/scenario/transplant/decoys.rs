@@ -72,13 +72,13 @@ impl<'a> Decoys<'a> {
         victims: &'a Victims,
         begins: SimTime,
     ) -> Self {
-        let mut steps = incident
+        let mut commands = incident
             .loaded
             .config
             .timeline
             .iter()
             .flat_map(|(_, it)| &it.commands);
-        let is_widespread = steps.any(|it| {
+        let is_widespread = commands.any(|it| {
             matches!(
                 it,
                 Command::Broker(..)

@@ -59,8 +59,8 @@ impl Session {
     /// Whether the timeline or the user kills the coordinator of a `transactional.id`.
     pub(crate) fn kills_coordinator(&self) -> bool {
         let faults = self.faults_until(SimTime::NEVER);
-        let mut steps = faults.iter().flat_map(Fault::steps);
-        steps.any(|it| matches!(it, Command::KillCoordinator(_)))
+        let mut commands = faults.iter().flat_map(Fault::steps);
+        commands.any(|it| matches!(it, Command::KillCoordinator(_)))
     }
 
     /// Only what the user has typed, for a rehearsal that hides its faults.
@@ -70,7 +70,7 @@ impl Session {
         let own = entries.filter(|it| it.team().is_none() && !it.scheduled.is_empty());
         let change = |entry: &Entry| {
             let labels = match entry.operation.as_ref().map(|it| &it.commands[..]) {
-                Some([step]) => labels(step, config),
+                Some([command]) => labels(command, config),
                 _ => None,
             };
             Change::instant(
@@ -83,8 +83,8 @@ impl Session {
 
     pub(crate) fn change_of(&self, fault: &Fault) -> Change {
         let config = self.simulation.config();
-        let labels = match &self.resolved_steps(&fault.commands[0])[..] {
-            [step] => labels(step, config),
+        let labels = match &self.resolved_commands(&fault.commands[0])[..] {
+            [command] => labels(command, config),
             _ => None,
         };
         // A fault that is there from the start describes the environment.
@@ -250,11 +250,11 @@ fn gist(arguments: &[&str]) -> String {
 }
 
 /// A subject with its state, such as `broker 2 down`, and the state alone.
-fn labels(step: &Command, config: &Config) -> Option<Vec<String>> {
+fn labels(command: &Command, config: &Config) -> Option<Vec<String>> {
     let broker = |index| format!("broker {}", names::broker(config, index));
     let producer = |index| names::producer(config, index).to_owned();
     let group = |index| names::group(config, index).to_owned();
-    let (subject, state) = match *step {
+    let (subject, state) = match *command {
         Command::RestartBroker(index) | Command::Roll(index) | Command::RestartInTurn(index) => {
             (broker(index), "restart".to_owned())
         }

@@ -72,7 +72,7 @@ impl<'a> Pairing<'a> {
                 entry.fault.replaced.get_or_insert(at);
             }
 
-            let is_undone = steps.iter().any(|step| entry.undo(step, is_undo));
+            let is_undone = steps.iter().any(|command| entry.undo(command, is_undo));
             is_undo |= is_undone;
             if is_undone || entry.changes.len() < before {
                 if entry.changes.is_empty() {
@@ -116,11 +116,11 @@ impl Entry {
         self.fault.is_setting() && !self.changes.is_empty() && self.changes.iter().all(is_replaced)
     }
 
-    /// Applies a step whose effect depends on the state, and returns whether it undoes this fault.
+    /// Applies a command whose effect depends on the state, and returns whether it undoes this fault.
     /// `has_undone` tells whether it has already undone a later one.
-    fn undo(&mut self, step: &Command, has_undone: bool) -> bool {
+    fn undo(&mut self, command: &Command, has_undone: bool) -> bool {
         let before = self.changes.len();
-        match step {
+        match command {
             Command::Deploy(Deploy {
                 target,
                 rollback: Some(to),

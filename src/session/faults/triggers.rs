@@ -65,8 +65,8 @@ impl Session {
     }
 
     fn trigger_of(&self, fault: &Fault) -> Trigger {
-        let steps = self.resolved_steps(&fault.commands[0]);
-        let kind = match steps[..] {
+        let commands = self.resolved_commands(&fault.commands[0]);
+        let kind = match commands[..] {
             _ if self.change_of(fault).is_fault => Kind::Fault,
             [Command::SetRate { .. }, ..] => Kind::Load,
             _ if fault.is_deploy() => Kind::Deploy,
@@ -75,7 +75,7 @@ impl Session {
         Trigger {
             at: fault.at,
             end: fault.end,
-            clause: clause::of(fault, &steps, &self.simulation),
+            clause: clause::of(fault, &commands, &self.simulation),
             kind,
         }
     }

@@ -59,8 +59,8 @@ impl Session {
             Command::ForceTerminate(id) => Some(id.clone()),
             _ => None,
         };
-        let steps = added.flat_map(|command| &command.operation.commands);
-        steps.filter_map(id).collect()
+        let commands = added.flat_map(|command| &command.operation.commands);
+        commands.filter_map(id).collect()
     }
 
     /// Says what the cluster is waiting for.

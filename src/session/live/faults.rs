@@ -77,17 +77,21 @@ impl Session {
             return None;
         }
         let mut has_hit = real.requested_faults.iter().any(|(at, operation)| {
-            usage.is_active_at(*at) && operation.commands.iter().any(|step| reach.of_step(step))
+            usage.is_active_at(*at)
+                && operation
+                    .commands
+                    .iter()
+                    .any(|command| reach.of_step(command))
         });
         let mut late = None;
         for (at, operation) in self.faults() {
             let is_simulated = simulation.check_operation_is_simulated(operation).is_ok();
-            for step in operation
+            for command in operation
                 .commands
                 .iter()
                 .filter(|it| is_simulated && reach.of_step(it))
             {
-                if usage.is_active_at(at) || matches!(step, Command::Producer(..)) {
+                if usage.is_active_at(at) || matches!(command, Command::Producer(..)) {
                     has_hit = true;
                 } else if !real.is_command_down {
                     late.get_or_insert(at.since(self.after_start(SimTime::ZERO)));
@@ -104,9 +108,9 @@ struct Reach<'a> {
 }
 
 impl Reach<'_> {
-    fn of_step(&self, step: &Command) -> bool {
-        match *step {
-            _ if step.effects(self.simulation.config()).only_clears() => false,
+    fn of_step(&self, command: &Command) -> bool {
+        match *command {
+            _ if command.effects(self.simulation.config()).only_clears() => false,
             Command::FailScrapes(_) | Command::Deferred(_) => false,
             Command::Producer(producer, _) => self.simulation.is_real(producer),
             Command::Link(a, b, _) | Command::IdleTimeout(a, b, _) => match (a, b) {
@@ -120,7 +124,7 @@ impl Reach<'_> {
             Command::DelayRequest(delay) if self.simulation.is_delay_waiting(delay) => false,
             // A client that stays connected never resolves an address again.
             Command::Address(..) if !self.usage.was_refused => false,
-            _ => step
+            _ => command
                 .meanings(self.simulation.config())
                 .iter()
                 .any(|it| self.of_meaning(it)),

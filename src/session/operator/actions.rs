@@ -26,7 +26,7 @@ impl Session {
         mut entry: Entry,
         operation: &Arc<Operation>,
     ) -> Result<Option<String>, Problem> {
-        let canonical = command::render_action(operation, &self.names);
+        let canonical = command::render_operation(operation, &self.names);
         let delay = operation.delay(self.simulation.config());
         let delay = delay.filter(|_| self.mode() == Mode::Operator);
         // The nominal delay; a hung broker takes longer.
@@ -90,8 +90,8 @@ impl Session {
         };
         let ordered = entry.meanings.iter().filter(is_ordered);
         let mut hosts: Vec<_> = ordered.flat_map(Meaning::hosts).collect();
-        for step in entry.operation.iter().flat_map(|it| &it.commands) {
-            if let Command::Credential(it, _) = step {
+        for command in entry.operation.iter().flat_map(|it| &it.commands) {
+            if let Command::Credential(it, _) = command {
                 hosts.extend(Property::Credential(it.clone()).hosts(&self.simulation));
             }
         }
@@ -205,15 +205,15 @@ impl Session {
         };
 
         let name = is_graceful.then(|| self.names.peer_name(host))?;
-        command::parse_action(&shell_words::join(["deploy", &name]), &self.names).ok()
+        command::parse_operation(&shell_words::join(["deploy", &name]), &self.names).ok()
     }
 
     /// The operations that a service manager performs for `broker stop`, `start` and `restart`;
     /// `None` for any other operation.
     fn broker_control(&self, operation: &Operation) -> Option<Vec<Scheduled>> {
         let mut scheduled = Vec::new();
-        for step in &operation.commands {
-            let (broker, stops, starts) = match *step {
+        for command in &operation.commands {
+            let (broker, stops, starts) = match *command {
                 Command::Broker(it, BrokerFault::Stop) => (it, true, false),
                 Command::Broker(it, BrokerFault::Start) => (it, false, true),
                 Command::RestartBroker(it) => (it, true, true),

@@ -198,7 +198,7 @@ impl Session {
         if !faults.is_empty() {
             let repairs = faults
                 .iter()
-                .filter_map(|it| command::parse_action(&survey.repair(it)?, &self.names).ok());
+                .filter_map(|it| command::parse_operation(&survey.repair(it)?, &self.names).ok());
             let operations: Vec<_> = repairs.collect();
             let found: Vec<_> = faults.iter().map(|it| survey.describe(it)).collect();
             let result = match self.repaired_by(&operations, &faults) {

@@ -106,7 +106,7 @@ fn help_and_completion_offer_exactly_the_commands_that_an_operator_has() {
         broker stop 1 --for 5s; broker kill 1 --lose-tail 5; producer crash shop --for 5s";
     let session = open();
     for line in EXAMPLES.split("; ") {
-        let operation = command::parse_action(line, &session.names).expect(line);
+        let operation = command::parse_operation(line, &session.names).expect(line);
         let words: Vec<_> = line.split(' ').collect();
         let delay = operation.delay(session.simulation.config());
         assert_eq!(

@@ -267,7 +267,7 @@ impl Effects {
     fn broker(&mut self, broker: BrokerIndex, fault: BrokerFault) {
         let process = Property::Process(Peer::Broker(broker));
         let disk = Property::Disk(broker);
-        let step = |fault| Command::Broker(broker, fault);
+        let command = |fault| Command::Broker(broker, fault);
         match fault {
             BrokerFault::Kill { .. } | BrokerFault::Stop => {
                 self.set(process, Value::Stopped);
@@ -298,7 +298,7 @@ impl Effects {
 
     fn producer(&mut self, producer: ProducerIndex, fault: ProducerFault) {
         let process = Property::Process(Peer::Producer(producer));
-        let step = |fault| Command::Producer(producer, fault);
+        let command = |fault| Command::Producer(producer, fault);
         self.interrupts = fault == ProducerFault::Restart;
         match fault {
             ProducerFault::Pause => {
@@ -320,7 +320,7 @@ impl Effects {
         member: Option<ConsumerIndex>,
         fault: ConsumerFault,
     ) {
-        let step = |fault| match member {
+        let command = |fault| match member {
             Some(member) => Command::Consumer(member, fault),
             None => Command::Group(group, fault),
         };

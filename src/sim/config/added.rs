@@ -86,7 +86,7 @@ impl Config {
     }
 
     /// [`Config::admit`] for any action.
-    pub(crate) fn admit_action(&mut self, action: &Operation) {
+    pub(crate) fn admit_operation(&mut self, action: &Operation) {
         if let Some(tool) = action.tool_producer() {
             self.admit_tool(tool);
         } else if let Some(count) = action.member_count() {

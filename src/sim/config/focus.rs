@@ -235,9 +235,9 @@ impl Config {
             owners.next().filter(|_| owners.next().is_none())
         };
         let mut hosts = Vec::new();
-        for step in operations.flat_map(|it| &it.commands) {
-            hosts.extend(step.endpoints());
-            for subject in step.meanings(self).iter().flat_map(Meaning::subjects) {
+        for command in operations.flat_map(|it| &it.commands) {
+            hosts.extend(command.endpoints());
+            for subject in command.meanings(self).iter().flat_map(Meaning::subjects) {
                 hosts.extend(match subject {
                     Subject::Target(Target::Host(host)) => Some(*host),
                     Subject::Target(Target::Name(name))

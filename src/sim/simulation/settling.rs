@@ -75,11 +75,11 @@ impl Simulation {
     /// Whether a broker is down or paused, and no scheduled command could bring it back.
     pub(crate) fn stays_down(&self, broker: BrokerIndex) -> bool {
         let process = Property::Process(Peer::Broker(broker));
-        let restores = |step: &Command| {
-            let assignments = step.effects(self.config()).assignments;
+        let restores = |command: &Command| {
+            let assignments = command.effects(self.config()).assignments;
             let starts = |it: &Assignment| it.property == process && !it.value.is_fault();
-            // The broker of a deferred step is not known until it is due.
-            matches!(step, Command::Deferred(_)) || assignments.iter().any(starts)
+            // The broker of a deferred command is not known until it is due.
+            matches!(command, Command::Deferred(_)) || assignments.iter().any(starts)
         };
         let mut scheduled = self.actions.iter().filter(|(at, _)| self.now < *at);
 

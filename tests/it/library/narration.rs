@@ -61,7 +61,7 @@ fn teaching_scenarios_suggest_valid_commands() {
         let captions = session.narration().iter();
         for code in captions.flat_map(|it| it.say.split('`').skip(1).step_by(2)) {
             if let Some(line) = code.strip_prefix(':') {
-                if command::parse_action(line, session.names()).is_err() {
+                if command::parse_operation(line, session.names()).is_err() {
                     let stage = Stage::new(&name, (120, 36))
                         .type_in(code)
                         .press(&[KeyCode::Enter]);

@@ -295,7 +295,7 @@ fn a_parse_error_quotes_no_part_of_a_password() {
         "broker kill 1 ssl.key.password=a zq7",
     ] {
         let problem =
-            kdrill::command::parse_action(line, session.names()).expect_err("it is invalid");
+            kdrill::command::parse_operation(line, session.names()).expect_err("it is invalid");
         assert_clean(line, &problem.to_string());
     }
 }

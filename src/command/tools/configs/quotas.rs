@@ -26,7 +26,7 @@ impl Resolver<'_> {
         entity: &QuotaEntity,
         changes: &[(String, Option<String>)],
     ) -> Result<Parsed, Problem> {
-        let mut steps = Vec::new();
+        let mut commands = Vec::new();
         let mut simulated = None;
         let mut deleted = Vec::new();
         for (key, value) in changes {
@@ -45,21 +45,21 @@ impl Resolver<'_> {
                     producer_byte_rate: value.map(|it| it as u64),
                 });
             } else {
-                steps.push(Command::StoreQuota(
+                commands.push(Command::StoreQuota(
                     entity.clone(),
                     key,
                     value.map(f64::to_bits),
                 ));
             }
         }
-        if steps.is_empty() {
+        if commands.is_empty() {
             return self.operation(Vec::from_iter(simulated), PERMANENT);
         }
-        steps.extend(simulated);
+        commands.extend(simulated);
         let entity = entity.clone();
-        self.change(steps.clone(), move |it| {
+        self.change(commands.clone(), move |it| {
             check_deleted(&entity, &deleted, it)?;
-            Ok(altered(&steps, &entity, it))
+            Ok(altered(&commands, &entity, it))
         })
     }
 
@@ -106,14 +106,14 @@ pub(crate) fn check_deleted(
 }
 
 /// The output of an `--alter` that includes stored quotas.
-fn altered(steps: &[Command], entity: &QuotaEntity, simulation: &Simulation) -> Reply {
+fn altered(commands: &[Command], entity: &QuotaEntity, simulation: &Simulation) -> Reply {
     let command = Command::SetQuota {
         entity: entity.clone(),
         producer_byte_rate: None,
     };
     let stdout = escaped(&completed(&command, simulation.config()).unwrap_or_default()) + "\n";
     let mut stderr = String::new();
-    for step in steps {
+    for step in commands {
         if let Command::StoreQuota(_, key, Some(_)) = step {
             append(
                 &mut stderr,

@@ -167,7 +167,7 @@ fn is_surge(
     simulation: &Simulation,
     insight: &Insight,
 ) -> bool {
-    let changes_rate = |step: &Command| match step {
+    let changes_rate = |command: &Command| match command {
         Command::Deploy(it) => {
             it.application.rate.is_some() && it.target.hosts().contains(&Peer::Group(group))
         }
@@ -185,7 +185,9 @@ fn is_surge(
         && (cause.mechanisms().all(Mechanism::is_general)
             || cause.mechanisms().any(is_sticky_skew));
     (has_no_fault || cause.has(Mechanism::SlowConsumers))
-        && !insight.applied_steps().any(|(_, step)| changes_rate(step))
+        && !insight
+            .applied_commands()
+            .any(|(_, command)| changes_rate(command))
         && simulation
             .members_of(group)
             .all(|it| simulation.deployed_at(it) < Some(first))

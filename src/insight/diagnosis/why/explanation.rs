@@ -83,7 +83,7 @@ impl Explanation {
         self.has(Mechanism::Condition(kind, Subject::Run))
     }
 
-    /// The step at which the chain ends and its time, unless it ends at a setting.
+    /// The command at which the chain ends and its time, unless it ends at a setting.
     pub(crate) fn command(&self) -> Option<(SimTime, &Command)> {
         self.command.as_ref().map(|it| (it.at, &it.step))
     }

@@ -44,13 +44,13 @@ pub(super) struct Applied {
 }
 
 impl Insight {
-    /// The latest applied steps with their times, oldest first.
-    pub(crate) fn applied_steps(&self) -> impl Iterator<Item = (SimTime, &Command)> + Clone {
+    /// The latest applied commands with their times, oldest first.
+    pub(crate) fn applied_commands(&self) -> impl Iterator<Item = (SimTime, &Command)> + Clone {
         self.history.steps().map(|it| (it.at, &it.step))
     }
 
-    /// The steps that were applied at this time, if they are among the latest.
-    pub(crate) fn steps_at(&self, at: SimTime) -> impl Iterator<Item = &Command> {
+    /// The commands that were applied at this time, if they are among the latest.
+    pub(crate) fn commands_at(&self, at: SimTime) -> impl Iterator<Item = &Command> {
         self.history
             .steps()
             .filter(move |it| it.at == at)
@@ -139,11 +139,11 @@ impl History {
         operation: Option<Arc<Operation>>,
         config: &Config,
     ) {
-        let steps = Arc::make_mut(&mut self.steps);
-        if steps.len() == STEPS_MAX {
-            steps.pop_front();
+        let commands = Arc::make_mut(&mut self.steps);
+        if commands.len() == STEPS_MAX {
+            commands.pop_front();
         }
-        steps.push_back(Applied {
+        commands.push_back(Applied {
             at,
             assignments: step.effects(config).assignments.into(),
             step,
@@ -203,7 +203,7 @@ impl Applied {
         deploy.rollback.is_some() && deploy.target.hosts().contains(&host)
     }
 
-    /// Whether the step stops, pauses or fences a broker.
+    /// Whether the command stops, pauses or fences a broker.
     pub(super) fn takes_down(&self, broker: BrokerIndex) -> bool {
         use BrokerFault::{Fence, Kill, Pause, Stop};
         match &self.step {

@@ -80,11 +80,11 @@ impl<'a> Context<'a> {
         hold.map_or(Cause::Unknown, |it| self.symptom_cause(it))
     }
 
-    /// Whether a step causes this symptom or ends it; `None` if it is about something else.
-    fn is_fault_for(self, step: &Command, seen: &Seen) -> Option<bool> {
+    /// Whether a command causes this symptom or ends it; `None` if it is about something else.
+    fn is_fault_for(self, command: &Command, seen: &Seen) -> Option<bool> {
         let client = seen.symptom.client?.peer(self.config());
         let ends = (client, Peer::Broker(seen.symptom.broker));
-        match (&seen.symptom.detail, step) {
+        match (&seen.symptom.detail, command) {
             (
                 Detail::AuthenticationFailed { credential, .. },
                 Command::Credential(named, validity),
@@ -123,7 +123,7 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// The latest step that changed the authorizer's decision, found by replaying the ACL steps.
+    /// The latest command that changed the authorizer's decision, found by replaying the ACL commands.
     fn acl_change(self, denial: &Denial, until: SimTime) -> Option<Change<'a>> {
         let principal = &denial.principal;
         let (kind, name) = &denial.resource;

@@ -9,9 +9,9 @@ use crate::sim::command::deploy::{ApplicationChanges, Target};
 use crate::sim::config::Config;
 use crate::text::number;
 
-/// `None` for any other step, and for a release that changes more than this describes.
-pub(crate) fn words(step: &Command, config: &Config) -> Option<String> {
-    let Command::Deploy(deploy) = step else {
+/// `None` for any other command, and for a release that changes more than this describes.
+pub(crate) fn words(command: &Command, config: &Config) -> Option<String> {
+    let Command::Deploy(deploy) = command else {
         return None;
     };
     let Target::Producers(producers) = &deploy.target else {

@@ -96,7 +96,10 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
 }
 
 /// Checks that no thread pool is more than halved or doubled between two configurations.
-pub fn check_step(before: &[(String, String)], after: &[(String, String)]) -> Result<(), String> {
+pub fn check_command(
+    before: &[(String, String)],
+    after: &[(String, String)],
+) -> Result<(), String> {
     let read = |pairs| Values::read(keys(), KafkaVersion::DEFAULT, pairs).0;
     let before = read(before);
     let after = read(after);

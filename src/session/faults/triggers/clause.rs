@@ -21,9 +21,9 @@ const SUBJECTS_MAX: usize = 3;
 /// A longer command is named by its first words.
 const LINE_CHARS_MAX: usize = 80;
 
-/// What a fault's resolved steps do to their subjects, or else its command.
-pub(super) fn of(fault: &Fault, steps: &[Command], simulation: &Simulation) -> String {
-    let clause = match steps {
+/// What a fault's resolved commands do to their subjects, or else its command.
+pub(super) fn of(fault: &Fault, commands: &[Command], simulation: &Simulation) -> String {
+    let clause = match commands {
         _ if fault.is_roll() => Some("a rolling restart of the brokers begins".to_owned()),
         _ if fault.repair() == Remedy::RemoveDenial => Some("a new ACL denies access".to_owned()),
         _ if fault.repair() == Remedy::GrantAccess => {
@@ -47,9 +47,9 @@ pub(super) fn of(fault: &Fault, steps: &[Command], simulation: &Simulation) -> S
             "the broker that coordinates `{}` is killed",
             names::shown(&kill.transactional_id)
         )),
-        [Command::Link(..), ..] => of_links(steps, simulation),
-        [Command::Producer(..) | Command::SetRate { .. }, ..] => of_producers(steps, simulation),
-        _ => of_subjects(steps, role(&fault.line), simulation.config()),
+        [Command::Link(..), ..] => of_links(commands, simulation),
+        [Command::Producer(..) | Command::SetRate { .. }, ..] => of_producers(commands, simulation),
+        _ => of_subjects(commands, role(&fault.line), simulation.config()),
     };
 
     clause.unwrap_or_else(|| match command(fault) {
@@ -106,11 +106,11 @@ fn hosts(peers: &[Peer], simulation: &Simulation) -> String {
     some_of(&all)
 }
 
-fn of_links(steps: &[Command], simulation: &Simulation) -> Option<String> {
+fn of_links(commands: &[Command], simulation: &Simulation) -> Option<String> {
     let mut ends = [Vec::new(), Vec::new()];
     let mut states = Vec::new();
-    for step in steps {
-        let Command::Link(one, other, fault) = *step else {
+    for command in commands {
+        let Command::Link(one, other, fault) = *command else {
             return None;
         };
         push_new(&mut ends[0], one);
@@ -123,7 +123,7 @@ fn of_links(steps: &[Command], simulation: &Simulation) -> Option<String> {
 
     let names = ends.map(|it| (!it.contains(&Peer::Any)).then(|| hosts(&it, simulation)));
     Some(match names {
-        [Some(one), Some(other)] if steps.len() == 1 => {
+        [Some(one), Some(other)] if commands.len() == 1 => {
             format!("the link between {one} and {other} is {state}")
         }
         [Some(one), Some(other)] => format!("the links between {one} and {other} are {state}"),
@@ -133,17 +133,17 @@ fn of_links(steps: &[Command], simulation: &Simulation) -> Option<String> {
 }
 
 /// A command to a producer, or to each instance of a service.
-fn of_producers(steps: &[Command], simulation: &Simulation) -> Option<String> {
-    let peer = |step: &Command| match *step {
+fn of_producers(commands: &[Command], simulation: &Simulation) -> Option<String> {
+    let peer = |command: &Command| match *command {
         Command::Producer(producer, _) | Command::SetRate { producer, .. } => {
             Some(Peer::Producer(producer))
         }
         _ => None,
     };
-    let peers: Vec<_> = steps.iter().map(peer).collect::<Option<_>>()?;
+    let peers: Vec<_> = commands.iter().map(peer).collect::<Option<_>>()?;
     let subject = hosts(&peers, simulation);
 
-    Some(match (&steps[0], peers.len()) {
+    Some(match (&commands[0], peers.len()) {
         (&Command::Producer(_, fault), 1) => {
             format!("producer {subject} is {}", producer_state(fault))
         }
@@ -236,12 +236,12 @@ fn of_quota(command: &Command) -> Option<String> {
     Some(format!("{subject} gets a quota of {limit} for each broker"))
 }
 
-/// The subjects of the steps, if all do the same.
-fn of_subjects(steps: &[Command], role: Option<&str>, config: &Config) -> Option<String> {
+/// The subjects of the commands, if all do the same.
+fn of_subjects(commands: &[Command], role: Option<&str>, config: &Config) -> Option<String> {
     let mut subjects = Vec::new();
     let mut states = Vec::new();
-    for step in steps {
-        let (subject, state) = parts(step, config)?;
+    for command in commands {
+        let (subject, state) = parts(command, config)?;
         push_new(&mut subjects, subject);
         push_new(&mut states, state);
     }
@@ -269,9 +269,9 @@ fn command(fault: &Fault) -> String {
 }
 
 /// A subject and what is done to it, such as `broker 2` and `killed`.
-fn parts(step: &Command, config: &Config) -> Option<(String, String)> {
+fn parts(command: &Command, config: &Config) -> Option<(String, String)> {
     let broker = |index| format!("broker {}", names::broker(config, index));
-    Some(match *step {
+    Some(match *command {
         Command::RestartBroker(index) | Command::Roll(index) => {
             (broker(index), "restarted".to_owned())
         }

@@ -205,7 +205,7 @@ impl Machine<'_> {
     fn change_event(&self, at: SimTime, operation: &Operation) -> Option<Event> {
         let host = |broker| self.host_name(Process::Broker(broker));
         let audited = |reason| event(at, reason, ("cluster", "kafka"), operation.line.clone());
-        // A command among several steps has its own entry.
+        // A command among several commands has its own entry.
         let is_own = |it: &&Command| !it.has_own_fact();
         if let Some(command) = operation.command().filter(|it| it.has_own_fact()) {
             return self.command_event(at, command);

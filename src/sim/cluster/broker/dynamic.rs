@@ -125,7 +125,7 @@ impl Cluster {
         let mut after = self.dynamic.clone();
         after.change(broker, changes);
         let file = &config.brokers[broker.map_or(0, BrokerIndex::index)].given;
-        dynamic::check_step(&self.dynamic.over(file, broker), &after.over(file, broker))
+        dynamic::check_command(&self.dynamic.over(file, broker), &after.over(file, broker))
             .map_err(|why| (ErrorCode::InvalidRequest, why))
     }
 

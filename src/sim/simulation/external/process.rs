@@ -13,9 +13,9 @@ impl Simulation {
             return false;
         };
         external.process = Some(ProcessState::Running);
-        let mut steps = external.timeline.iter().flat_map(|it| &it.1.commands);
+        let mut commands = external.timeline.iter().flat_map(|it| &it.1.commands);
         let real = external.producer;
-        steps.any(|step| matches!(step, Command::Producer(it, _) if *it == real))
+        commands.any(|command| matches!(command, Command::Producer(it, _) if *it == real))
     }
 
     /// Whether a fault has left that process paused or dead.

@@ -168,7 +168,7 @@ fn summary_lines(theme: &Theme, scenario: &Scenario, width: u16) -> Vec<Line<'st
         .collect();
     let names = scenario.names();
     for (at, operation) in config.timeline.iter().take(COMMANDS_MAX) {
-        let line = command::render_action(operation, &names);
+        let line = command::render_operation(operation, &names);
         lines.push(Line::from(vec![
             Span::styled(format!("{} ", theme.glyphs.fault), styles.chart.fault),
             Span::styled(format!("{:>6}  ", number::moment(*at)), styles.text.dim),

@@ -1,7 +1,7 @@
 //! Property test of operator commands: any sequence runs without a panic, and gives the same digest
 //! after a rewind or a save.
 
-use kdrill::command::{parse_action, render_action};
+use kdrill::command::{parse_operation, render_operation};
 use kdrill::report::{Format, Report};
 use proptest::prelude::*;
 
@@ -99,9 +99,9 @@ fn improvise(config: &str, deeds: &[(String, f64)]) -> Desk {
     let mut desk = Desk::shop_on(config, &format!("{CROWD}{BILLING}"));
     for (line, pause) in deeds {
         let names = desk.0.names();
-        if let Ok(command) = parse_action(line, names) {
+        if let Ok(command) = parse_operation(line, names) {
             assert_eq!(
-                parse_action(&render_action(&command, names), names),
+                parse_operation(&render_operation(&command, names), names),
                 Ok(command)
             );
         }
