@@ -195,7 +195,8 @@ fn lower_run(
     environment::default_acls(&mut world, root, &mut config);
     environment::check_protocols(&mut world, root, &config);
     config.timeline = timeline;
-    if let Err(why) = config.check_buffer_limit([]) {
+    let bursts = config.timeline.iter().filter_map(|(_, it)| it.burst());
+    if let Err(why) = config.check_buffer_limit(bursts) {
         world.problem(Problem::new(why));
     }
     compression::curves(&mut world, root, &mut config);

@@ -43,7 +43,9 @@ impl Config {
         for (index, (client, ..)) in states.iter().enumerate() {
             check(index, client, None)?;
         }
-        for command in self.commands().map(|(_, command)| command).chain(typed) {
+        // A burst ends, so the caller passes those that it wants checked.
+        let lasting = self.timeline.iter().filter_map(|(_, it)| it.command());
+        for command in lasting.chain(typed) {
             let (Command::SetRate { producer, .. } | Command::SetClient { producer, .. }) = command
             else {
                 continue;

@@ -245,6 +245,8 @@ fact_kinds! {
     ControllerChanged = "controller-changed", Fact::ControllerChanged { .. } => Warning,
         [Broker], "The active controller changed.",
         Fact::ControllerChanged { broker: None, .. } => Error "if none is active";
+
+    // The kinds from here on are asides.
     AlertFiring = "alert-firing", Fact::AlertFiring(..) => Error,
         [], "A Prometheus rule began to fire. Not in traces.";
     AlertResolved = "alert-resolved", Fact::AlertResolved(_) => Notice,
@@ -278,6 +280,11 @@ impl FactKind {
                 self,
                 Self::SplitKey | Self::TransactionChanged | Self::MarkerWritten
             )
+    }
+
+    /// Whether all facts of this kind are [`Fact::is_aside`].
+    pub(crate) fn is_aside(self) -> bool {
+        Self::AlertFiring <= self
     }
 
     /// Whether every fact of this kind names a producer. A link need not have one at either end.
