@@ -12,7 +12,7 @@ use clap::{Args, ValueEnum};
 
 use super::batch::pool::{self, Pool};
 use super::options::monitor::MonitorOptions;
-use super::options::{Defaulted, suggest_format};
+use super::options::{self, Defaulted, suggest_format};
 use super::placement::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
@@ -114,11 +114,7 @@ fn sources(args: &AlertsArgs) -> Result<(Vec<Placed>, Vec<Skipped>), String> {
         let selected: Result<_, _> = select::select(&args.scenarios).into_iter().collect();
         selected.map_err(|nothing| nothing.to_string())?
     };
-    let overrides = Overrides {
-        seed: args.seed,
-        set: args.set.clone(),
-        ..Overrides::default()
-    };
+    let overrides = options::overrides(args.seed, &args.set, &[]);
     args.cluster.apply_all(sources, &overrides)
 }
 

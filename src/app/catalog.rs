@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::placement::ClusterOptions;
-use super::{print, refuse, symptoms};
+use super::{options, print, refuse, symptoms};
 use crate::compact::Sort;
 use crate::explain;
 use crate::insight::observation::metrics::listing;
@@ -41,11 +41,7 @@ pub(crate) struct ShowArgs {
 
 impl ShowArgs {
     pub(crate) fn run(&self) -> Exit {
-        let overrides = Overrides {
-            seed: self.seed,
-            set: [self.set.clone(), self.cluster.overrides()].concat(),
-            ..Overrides::default()
-        };
+        let overrides = options::overrides(self.seed, &self.set, &[self.cluster.overrides()]);
         let is_moved = !self.cluster.is_as_written();
         if self.merged || is_moved || self.seed.is_some() || !overrides.set.is_empty() {
             return match self.cluster.open(Path::new(&self.name), &overrides) {

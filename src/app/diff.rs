@@ -14,7 +14,7 @@ use clap::{Args, ValueEnum};
 
 use super::dashboard::{self, Extras};
 use super::options::screen::ScreenOptions;
-use super::options::suggest_format;
+use super::options::{self, suggest_format};
 use super::placement::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
 use crate::command::units::duration;
@@ -23,7 +23,7 @@ use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, interrupt, open_output};
 use crate::report::Report;
 use crate::report::summary::SummaryTable;
-use crate::scenario::{Overrides, Scenario, Source, secrets, select};
+use crate::scenario::{Scenario, Source, secrets, select};
 use crate::session::assumptions::Assumptions;
 use crate::session::pair::{Pair, Parting};
 use crate::session::{Memory, Session};
@@ -163,11 +163,7 @@ fn report(args: &DiffArgs, a: Scenario, b: Scenario) -> Result<Exit, Exit> {
 
 /// Loads both scenarios, or reports all their problems.
 fn open_sides(args: &DiffArgs) -> Result<(Scenario, Scenario), String> {
-    let shared = Overrides {
-        seed: args.seed,
-        set: [args.set.clone(), args.cluster.overrides()].concat(),
-        ..Overrides::default()
-    };
+    let shared = options::overrides(args.seed, &args.set, &[args.cluster.overrides()]);
     // `--a` and `--b` apply afterwards, so that they cannot change the victims.
     let source = |path| args.cluster.apply(source(path)?, &shared);
     let a = source(&args.a);

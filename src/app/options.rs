@@ -12,8 +12,18 @@ use std::path::Path;
 
 use crate::os::output::has_extension;
 use crate::os::print_error;
+use crate::scenario::Overrides;
 
 pub(crate) use defaulted::{Defaulted, DefaultedParser};
+
+/// `--seed` and the values of `--set`, followed by the values that other flags stand for.
+pub(crate) fn overrides(seed: Option<u64>, set: &[String], implied: &[Vec<String>]) -> Overrides {
+    Overrides {
+        seed,
+        set: [set, &implied.concat()].concat(),
+        ..Overrides::default()
+    }
+}
 
 /// Notes an output file whose name has one of these `extensions` of formats, for a subcommand in
 /// which only `--format` selects one.

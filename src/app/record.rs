@@ -9,7 +9,7 @@ use clap::Args;
 use super::options::image::{ScaleOption, size};
 use super::options::monitor::MonitorOptions;
 use super::options::screen::AppearanceOptions;
-use super::options::{Defaulted, DefaultedParser};
+use super::options::{self, Defaulted, DefaultedParser};
 use super::placement::ClusterOptions;
 use super::{refuse, unwritten};
 use crate::command::units::duration;
@@ -181,16 +181,11 @@ impl RecordArgs {
     }
 
     fn overrides(&self) -> Overrides {
-        Overrides {
-            seed: self.seed,
-            set: [
-                self.set.clone(),
-                self.monitor.overrides(),
-                self.cluster.overrides(),
-            ]
-            .concat(),
-            ..Overrides::default()
-        }
+        options::overrides(
+            self.seed,
+            &self.set,
+            &[self.monitor.overrides(), self.cluster.overrides()],
+        )
     }
 
     /// The run in which the key script `keys` is played.

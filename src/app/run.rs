@@ -17,7 +17,7 @@ use super::catalog::ListArgs;
 use super::dashboard::{self, has_terminal};
 use super::options::monitor::MonitorOptions;
 use super::options::screen::ScreenOptions;
-use super::options::{address, suggest_format};
+use super::options::{self, address, suggest_format};
 use super::placement::ClusterOptions;
 use super::refuse;
 use crate::command::units::duration;
@@ -199,16 +199,11 @@ impl RunArgs {
 
     /// The seed and the values of `--set`, with those that other flags stand for.
     fn overrides(&self) -> Overrides {
-        Overrides {
-            seed: self.seed,
-            set: [
-                self.set.clone(),
-                self.monitor.overrides(),
-                self.cluster.overrides(),
-            ]
-            .concat(),
-            ..Overrides::default()
-        }
+        options::overrides(
+            self.seed,
+            &self.set,
+            &[self.monitor.overrides(), self.cluster.overrides()],
+        )
     }
 
     fn format(&self) -> Format {

@@ -21,7 +21,7 @@ use super::dashboard::{self, Extras, has_terminal};
 use super::options::focus::FocusOptions;
 use super::options::monitor::MonitorOptions;
 use super::options::screen::{AppearanceOptions, ScreenOptions};
-use super::options::{address, suggest_format};
+use super::options::{self, address, suggest_format};
 use super::{refuse, unwritten};
 use crate::command::units;
 use crate::insight::observation::real_clients::TimelineStart;
@@ -276,16 +276,11 @@ impl ServeArgs {
         let wants_report = wants_report || self.server.starts_on_request();
         let has_command = !self.command.is_empty();
         let is_shown = has_terminal() && !screen.is_plain() && !wants_report && !has_command;
-        let overrides = Overrides {
-            seed: self.seed,
-            set: [
-                self.set.clone(),
-                self.monitor.overrides(),
-                self.focus.overrides(),
-            ]
-            .concat(),
-            ..Overrides::default()
-        };
+        let overrides = options::overrides(
+            self.seed,
+            &self.set,
+            &[self.monitor.overrides(), self.focus.overrides()],
+        );
         let Some(scenario) = self.scenario.as_ref().filter(|_| !self.suite.suite) else {
             let suite = Suite {
                 options: &self.suite,

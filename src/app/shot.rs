@@ -15,12 +15,12 @@ use super::options::image::{ScaleOption, size};
 use super::options::monitor::MonitorOptions;
 use super::options::screen::AppearanceOptions;
 use super::placement::ClusterOptions;
-use super::{refuse, unwritten};
+use super::{options, refuse, unwritten};
 use crate::command::units::{QuantityError, duration};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, check_extension, open_output, protect_inputs};
 use crate::recording::screenshot::{self, Background, Format};
-use crate::scenario::{Overrides, Scenario};
+use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
@@ -119,16 +119,11 @@ impl ShotArgs {
             .unwrap_or_default();
         settings.is_on_light = background == Background::Light;
 
-        let overrides = Overrides {
-            seed: self.seed,
-            set: [
-                self.set.clone(),
-                self.monitor.overrides(),
-                self.cluster.overrides(),
-            ]
-            .concat(),
-            ..Overrides::default()
-        };
+        let overrides = options::overrides(
+            self.seed,
+            &self.set,
+            &[self.monitor.overrides(), self.cluster.overrides()],
+        );
         let scenario = self
             .cluster
             .open(&self.scenario, &overrides)

@@ -13,7 +13,6 @@
 //!
 //! A saved session begins with a [`Header`], and has further actions for what is not a key.
 
-use std::fmt;
 use std::path::Path;
 
 use crossterm::event::KeyEvent;
@@ -24,6 +23,7 @@ use crate::command::units;
 use crate::experiment::effects::MeasuredChange;
 use crate::os::input::{self, FileKind};
 use crate::rehearsal::Mode;
+use crate::rehearsal::script::ScriptProblem;
 use crate::secrets::{Secrets, Syntax};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
@@ -77,23 +77,6 @@ pub struct Script {
     /// Set for a saved session.
     pub(super) header: Option<Header>,
 }
-
-/// An invalid line of a key script.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ScriptProblem {
-    /// The line number, from 1.
-    pub line: usize,
-    /// The error message.
-    pub text: String,
-}
-
-impl fmt::Display for ScriptProblem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.text)
-    }
-}
-
-impl std::error::Error for ScriptProblem {}
 
 impl Script {
     /// Reads a script file. The error is ready to print.

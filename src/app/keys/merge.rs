@@ -16,7 +16,7 @@ use super::tally::Tally;
 const BATCH_LINES: usize = 32;
 
 pub(super) struct Merger<'a> {
-    rows: &'a mut dyn Rows,
+    rows: &'a mut Rows,
     tally: Tally,
     batch: Keys,
     block: Block,
@@ -25,7 +25,7 @@ pub(super) struct Merger<'a> {
 }
 
 impl<'a> Merger<'a> {
-    pub(super) fn new(rows: &'a mut dyn Rows, tally: Tally) -> Self {
+    pub(super) fn new(rows: &'a mut Rows, tally: Tally) -> Self {
         Self {
             rows,
             tally,

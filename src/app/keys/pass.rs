@@ -76,11 +76,11 @@ impl Problems {
 }
 
 /// Maps the keys that `reader` finds in `lines` to partitions.
-pub fn pass_lines<R: Read>(
+pub(super) fn pass_lines<R: Read>(
     reader: &mut KeyReader,
     lines: &mut Lines<'_, R>,
     args: &KeysArgs,
-    rows: &mut dyn Rows,
+    rows: &mut Rows,
     (name, bytes): (&str, Option<u64>),
 ) -> Ended {
     let mut reading = Reading::new(args, name);
@@ -130,11 +130,11 @@ pub fn pass_lines<R: Read>(
 }
 
 /// Maps keys given as command-line arguments to partitions.
-pub fn pass_arguments(keys: &[String], args: &KeysArgs, rows: &mut dyn Rows) -> Ended {
+pub(super) fn pass_arguments(args: &KeysArgs, rows: &mut Rows) -> Ended {
     let mut reading = Reading::new(args, "");
     reading.name = None;
     let mut merger = Merger::new(rows, Tally::new(args.partitions, args.grow));
-    for (number, key) in (1..).zip(keys) {
+    for (number, key) in (1..).zip(&args.keys) {
         let is_null = args.null_marker.as_ref() == Some(key);
         if let Some(placed) = reading.placed(key.as_bytes(), is_null, 1, number)
             && let Err(error) = merger.add(&placed)

@@ -26,17 +26,6 @@ use crate::text::number::count;
 /// The size of the output buffer.
 const WRITE_BYTES: usize = 256 * 1024;
 
-/// A sink for keys that have been mapped to partitions.
-pub trait Rows {
-    /// Takes a key, and counts it in `tally`.
-    fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> io::Result<()>;
-
-    /// Whether the output's reader has gone, as with a closed pipe.
-    fn is_unread(&self) -> bool {
-        false
-    }
-}
-
 /// The writer of each output format.
 enum Listed {
     Text(TextRows, BufWriter<Stream>),
@@ -45,8 +34,7 @@ enum Listed {
 }
 
 /// The output, and the number of keys that may still be listed.
-struct Writing<'a> {
-    args: &'a KeysArgs,
+pub(super) struct Rows {
     listed: Listed,
     left: u64,
     tap: Tap,
@@ -68,19 +56,18 @@ pub(super) fn write(args: &KeysArgs) -> Result<Exit, Exit> {
     let file = args.file().map(Path::to_owned);
     let output = args.output.as_deref();
     let stream = open_output(output, &file)?.stream();
-    let mut writing = Writing::new(stream, args).map_err(|it| unwritten_to(output, &it))?;
+    let mut rows = Rows::new(stream, args).map_err(|it| unwritten_to(output, &it))?;
     let ended = match input {
-        Some(input) => read(input, args, &mut writing, &interrupted),
-        None => pass_arguments(&args.keys, args, &mut writing),
+        Some(input) => read(input, args, &mut rows, &interrupted),
+        None => pass_arguments(args, &mut rows),
     };
     if !matches!(ended, Ended::Whole(_)) {
         // Discards the buffered output too.
-        writing.tap.close();
+        rows.tap.close();
     }
     match ended {
         Ended::Whole(tally) => {
-            writing
-                .finish(&tally)
+            rows.finish(args, &tally)
                 .map_err(|it| unwritten_to(output, &it))?;
             let doubt = doubt(&tally).filter(|_| args.input_format.is_none());
             for note in doubt.into_iter().chain(note(args, &tally)) {
@@ -130,12 +117,7 @@ fn note(args: &KeysArgs, tally: &Tally) -> Option<String> {
     })
 }
 
-fn read(
-    mut input: Input,
-    args: &KeysArgs,
-    writing: &mut Writing<'_>,
-    interrupted: &AtomicBool,
-) -> Ended {
+fn read(mut input: Input, args: &KeysArgs, rows: &mut Rows, interrupted: &AtomicBool) -> Ended {
     let mut head = Vec::new();
     if let Err(error) = input
         .reader
@@ -162,7 +144,7 @@ fn read(
         &mut reader,
         &mut lines,
         args,
-        writing,
+        rows,
         (&input.name, input.bytes),
     );
     for note in reader.notes() {
@@ -171,8 +153,8 @@ fn read(
     ended
 }
 
-impl<'a> Writing<'a> {
-    fn new(stream: Stream, args: &'a KeysArgs) -> io::Result<Self> {
+impl Rows {
+    fn new(stream: Stream, args: &KeysArgs) -> io::Result<Self> {
         let tap = stream.tap();
         let output = BufWriter::with_capacity(WRITE_BYTES, stream);
         let partitions = args.partitions;
@@ -190,15 +172,13 @@ impl<'a> Writing<'a> {
             }
         };
         Ok(Self {
-            args,
             listed,
             left: args.listed_max(),
             tap,
         })
     }
 
-    fn finish(self, tally: &Tally) -> io::Result<()> {
-        let args = self.args;
+    fn finish(self, args: &KeysArgs, tally: &Tally) -> io::Result<()> {
         let output = match self.listed {
             Listed::Text(rows, mut output) => {
                 let paint = match args.output {
@@ -222,10 +202,9 @@ impl<'a> Writing<'a> {
         io::Write::flush(&mut stream)?;
         stream.commit().map_err(|error| error.cause)
     }
-}
 
-impl Rows for Writing<'_> {
-    fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> io::Result<()> {
+    /// Lists a key, and counts it in `tally`.
+    pub(super) fn take(&mut self, placed: &Placed<'_>, tally: &mut Tally) -> io::Result<()> {
         tally.count(placed);
         if self.left == 0 {
             return Ok(());
@@ -241,7 +220,8 @@ impl Rows for Writing<'_> {
         }
     }
 
-    fn is_unread(&self) -> bool {
+    /// Whether the output's reader has gone, as with a closed pipe.
+    pub(super) fn is_unread(&self) -> bool {
         self.tap.is_closed()
     }
 }

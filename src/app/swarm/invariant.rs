@@ -4,7 +4,10 @@
 use std::fmt;
 
 /// A guarantee of Kafka or of the simulator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray, strum::IntoStaticStr,
+)]
+#[strum(serialize_all = "kebab-case")]
 #[cfg_attr(test, derive(strum::EnumIter))]
 pub enum Invariant {
     /// Every record has at most one delivery result.
@@ -62,34 +65,8 @@ pub enum Invariant {
 
 impl Invariant {
     /// Its name in reports.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Conservation => "conservation",
-            Self::ToldOnce => "told-once",
-            Self::OffsetsGapless => "offsets-gapless",
-            Self::HighWatermarkMonotone => "high-watermark-monotone",
-            Self::AcknowledgedStays => "acknowledged-stays",
-            Self::AtMostOnce => "at-most-once",
-            Self::TwiceOnlyIfRetried => "twice-only-if-retried",
-            Self::DuplicatesNamed => "duplicates-named",
-            Self::OrderKept => "order-kept",
-            Self::Atomicity => "atomicity",
-            Self::CommittedOnce => "committed-once",
-            Self::OnlyCommittedRead => "only-committed-read",
-            Self::OneOwnerPerEpoch => "one-owner-per-epoch",
-            Self::LastStableOffsetMonotone => "last-stable-offset-monotone",
-            Self::TransactionsEnd => "transactions-end",
-            Self::Drained => "drained",
-            Self::ApplicationsDone => "applications-done",
-            Self::ClusterHealed => "cluster-healed",
-            Self::GroupsDone => "groups-done",
-            Self::EverythingRead => "everything-read",
-            Self::LedgerAgrees => "ledger-agrees",
-            Self::SameDigest => "same-digest",
-            Self::TimePasses => "time-passes",
-            Self::NoPanic => "no-panic",
-            Self::Loads => "loads",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 
