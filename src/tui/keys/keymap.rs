@@ -4,7 +4,7 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use crate::session::live::TIME_IS_REAL;
-use crate::tui::keys::bindings::{BINDINGS, Binding};
+use crate::tui::keys::bindings::{BINDINGS, Binding, When};
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::footer::Trouble;
@@ -18,7 +18,7 @@ use crate::tui::state::preset::Preset;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::sheet::Sheet;
 
-pub use crate::tui::keys::bindings::{Context, Keymap, When};
+pub(crate) use crate::tui::keys::bindings::Context;
 
 impl Context {
     /// The key context of the topmost layer.

@@ -7,7 +7,7 @@ use ratatui::layout::{Position, Rect};
 use crate::command::screen::Moment;
 use crate::sim::time::SimTime;
 use crate::tui::layout::lanes;
-use crate::tui::panel::header::Labels;
+use crate::tui::panel::header::Header;
 use crate::tui::render::plan::Plan;
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Layer;
@@ -79,7 +79,7 @@ fn time_axis(plan: &Plan, scene: &Scene<'_>) -> (Rect, TimeWindow) {
         to: scene.session.end(),
     };
     (
-        Labels::read(scene).timeline_area(plan.dashboard.header),
+        Header::read(scene).timeline_area(plan.dashboard.header),
         run,
     )
 }

@@ -8,7 +8,6 @@ mod links;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::insight::diagnosis::why::notes::{self, Note, Replicas};
 use crate::insight::observation::metrics::latency::{Percentiles, Stage};
@@ -77,7 +76,7 @@ pub struct Cluster<'a> {
 
 impl<'a> Cluster<'a> {
     /// The pane for `height` lines. In a fleet, producers that are out of view are left blank.
-    pub(crate) fn read_rows(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
+    pub(crate) fn read(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
         let config = scene.config();
         let height = height.saturating_sub(1);
         let indices = config.broker_indices();
@@ -287,12 +286,6 @@ impl Panel for Cluster<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
-    }
-}
-
-impl Widget for &Cluster<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
         let ([rows, notes, latencies], lines) = self.arrange(area);
         let scroll_max = self.extent_above(&lines, area).scroll_max();
         let first = usize::from(self.first.min(scroll_max));

@@ -7,7 +7,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::compact::{Sort, SortedMap};
 use crate::insight::observation::events::kind::{Severity, kind_name, severity};
@@ -55,7 +54,7 @@ pub struct Events<'a> {
 
 impl<'a> Events<'a> {
     /// The pane, and the row of each line from the newest.
-    pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+    pub(crate) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let items = items(scene);
         let height = usize::from(area.height);
         let scroll = usize::from(scene.model.panes[Pane::Events].scroll);
@@ -422,12 +421,6 @@ impl Panel for Events<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
-    }
-}
-
-impl Widget for &Events<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
         if self.lines.is_empty() {
             let text = if self.filter.is_empty() {
                 "no events yet"

@@ -5,7 +5,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
@@ -185,12 +184,6 @@ impl Panel for Expectations<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
-    }
-}
-
-impl Widget for &Expectations<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
         if self.judgements.is_empty() {
             let text = "no expectations";
             text::put(buffer, area, (0, 0), text, self.theme.styles.text.dim);

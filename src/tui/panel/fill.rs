@@ -49,12 +49,8 @@ pub struct Fill<'a> {
     pub marks: &'a [Mark],
     /// Alert thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
-    /// Bytes allocated from the pool over the window, two samples per cell.
-    pub taken: Vec<Option<Sample>>,
-    /// Bytes written into batches, sampled like `taken`.
+    /// Bytes written into batches over the window, two samples per cell.
     pub written: Vec<Option<Sample>>,
-    /// Bytes in flight or awaiting a retry, sampled like `taken`.
-    pub sent: Vec<Option<Sample>>,
     /// The axis maximum of the other branch's chart, so that both share one scale.
     pub top_beside: f64,
     /// All metrics of the client, if the pane is expanded.
@@ -127,7 +123,12 @@ impl Panel for Fill<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
+        let area = area.intersection(buffer.area);
+        if area.is_empty() {
+            return;
+        }
+        let area = metrics::draw(self.metrics.as_ref(), self.first, area, buffer);
+        self.draw_both(area, buffer);
     }
 }
 
@@ -191,17 +192,6 @@ impl Fill<'_> {
             glyph: self.theme.glyphs.free,
             style: self.theme.styles.buffer.free,
         }
-    }
-}
-
-impl Widget for &Fill<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
-        let area = area.intersection(buffer.area);
-        if area.is_empty() {
-            return;
-        }
-        let area = metrics::draw(self.metrics.as_ref(), self.first, area, buffer);
-        self.draw_both(area, buffer);
     }
 }
 

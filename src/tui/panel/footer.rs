@@ -8,8 +8,9 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::{Clear, Widget};
 
 use crate::sim::time::SimTime;
+use crate::tui::keys::bindings::Context;
 use crate::tui::keys::bindings::{BINDINGS, Binding};
-use crate::tui::keys::keymap::{self, Context};
+use crate::tui::keys::keymap;
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::layout::right_of;
 use crate::tui::state::footer::{Notice, Trouble};

@@ -45,14 +45,17 @@ pub struct Header<'a> {
     pub title: &'a str,
     /// The alert that fires, or else the what-ifs and the focus, in place of the title.
     pub alarm: Option<Line<'static>>,
-    /// The seed.
-    pub seed: u64,
+    /// What reproduces the run: its seed or its variant.
+    origin: String,
     /// The current simulated time.
     pub now: SimTime,
     /// The latest time that the run has reached, before any rewind.
     pub furthest: SimTime,
     /// The end of the run.
     pub end: SimTime,
+    /// The current time and the end, as the clock shows them.
+    now_label: String,
+    end_label: String,
     /// Marks on the timeline.
     pub marks: &'a [Mark],
     /// The play state, such as `running` or `paused`.
@@ -76,37 +79,16 @@ impl<'a> Header<'a> {
                 &scenario.title
             },
             alarm: playbook::alarm(scene).or_else(|| alterations(scene)),
-            seed: scene.config().seed,
+            origin: origin(scene.session),
             now: scene.now(),
             furthest: scene.session.furthest(),
             end: scene.session.end(),
+            now_label: clock(scene, scene.now()),
+            end_label: clock(scene, scene.session.end()),
             marks: &scene.marks,
             state: state(scene),
             speed: speed(scene),
         }
-    }
-}
-
-/// The header's texts that depend on the mode of a rehearsal.
-pub(crate) struct Labels {
-    /// What reproduces the run: its seed or its variant.
-    origin: String,
-    now: String,
-    end: String,
-}
-
-impl Labels {
-    pub(crate) fn read(scene: &Scene<'_>) -> Self {
-        let session = scene.session;
-        Self {
-            origin: origin(session),
-            now: clock(scene, session.now()),
-            end: clock(scene, session.end()),
-        }
-    }
-
-    pub(crate) fn timeline_area(&self, header: Rect) -> Rect {
-        between_labels(header, &self.end)
     }
 }
 
@@ -320,21 +302,10 @@ fn format_factor(factor: f64) -> String {
     }
 }
 
-impl Widget for &Header<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
-        let labels = Labels {
-            origin: format!("seed {}", self.seed),
-            now: self.now.to_string(),
-            end: self.end.to_string(),
-        };
-        self.draw(&labels, area, buffer);
-    }
-}
-
 impl Header<'_> {
-    pub(crate) fn draw(&self, labels: &Labels, area: Rect, buffer: &mut Buffer) {
+    pub(crate) fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let area = area.intersection(buffer.area);
-        let line = labels.timeline_area(area);
+        let line = self.timeline_area(area);
         let area = Rect {
             x: area.x + 1.min(area.width),
             width: area.width.saturating_sub(2),
@@ -350,7 +321,7 @@ impl Header<'_> {
             let spans = if is_wide { usize::MAX } else { 2 };
             right.extend(self.speed.iter().take(spans).cloned());
         }
-        right.extend(is_wide.then(|| self.theme.dim(format!("   {}", labels.origin))));
+        right.extend(is_wide.then(|| self.theme.dim(format!("   {}", self.origin))));
         let right_width = (right.width() as u16).min(area.width);
         let start = right_of(area, area.width - right_width);
         text::put_line(buffer, start, 0, &right);
@@ -374,17 +345,28 @@ impl Header<'_> {
             let title = text::fit(&title, title_area.width, self.theme.glyphs.ellipsis);
             text::put(buffer, title_area, (0, 0), &title, styles.text.plain);
         }
-        self.draw_timeline(labels, area, line, buffer);
+        self.draw_timeline(area, line, buffer);
     }
 
-    fn draw_timeline(&self, labels: &Labels, area: Rect, line: Rect, buffer: &mut Buffer) {
+    /// The timeline, between its two labels.
+    pub(crate) fn timeline_area(&self, header: Rect) -> Rect {
+        let beside = text::width(&self.end_label) + 2;
+        Rect {
+            x: header.x + beside.min(header.width),
+            y: header.y + 1,
+            width: header.width.saturating_sub(2 * beside),
+            height: 1,
+        }
+    }
+
+    fn draw_timeline(&self, area: Rect, line: Rect, buffer: &mut Buffer) {
         let styles = self.theme.styles;
         if area.height < 2 {
             return;
         }
-        let now = format!("{:>width$}", labels.now, width = labels.end.len());
+        let now = format!("{:>width$}", self.now_label, width = self.end_label.len());
         text::put(buffer, area, (0, 1), &now, styles.text.strong);
-        text::put_right(buffer, area, 1, &labels.end, styles.text.dim);
+        text::put_right(buffer, area, 1, &self.end_label, styles.text.dim);
         let timeline = Timeline {
             theme: self.theme,
             window: TimeWindow {
@@ -396,15 +378,5 @@ impl Header<'_> {
             marks: self.marks,
         };
         (&timeline).render(line, buffer);
-    }
-}
-
-fn between_labels(header: Rect, end: &str) -> Rect {
-    let beside = text::width(end) + 2;
-    Rect {
-        x: header.x + beside.min(header.width),
-        y: header.y + 1,
-        width: header.width.saturating_sub(2 * beside),
-        height: 1,
     }
 }

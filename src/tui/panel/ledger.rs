@@ -8,7 +8,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::insight::observation::ledger::{Account, DuplicateCause};
 use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
@@ -56,7 +55,7 @@ const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
 ];
 
 impl<'a> Ledger<'a> {
-    pub(super) fn for_height(scene: &'a Scene<'a>, height: u16) -> Self {
+    pub(super) fn read(scene: &'a Scene<'a>, height: u16) -> Self {
         let insight = scene.session.insight();
         let simulation = scene.session.simulation();
         let account_of = |producer: ProducerIndex| {
@@ -224,12 +223,6 @@ impl Panel for Ledger<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
-    }
-}
-
-impl Widget for &Ledger<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
         if !self.is_expanded && !self.producers.is_empty() {
             self.draw_producers(0, area, buffer);
             return self.draw_totals(below(area, self.table_height()), buffer);

@@ -17,7 +17,6 @@ mod table;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
 use crate::insight::observation::placing::placers;
@@ -135,7 +134,24 @@ impl Panel for Partitions<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
+        let area = area.intersection(buffer.area);
+        if area.is_empty() {
+            return;
+        }
+        self.table.draw(self.theme, area, buffer);
+        if self.listed == 0 {
+            text::put(
+                buffer,
+                area,
+                (0, 1),
+                "no partition",
+                self.theme.styles.text.dim,
+            );
+        }
+        let top = 1 + self.table.rows.len().max(1) as u16;
+        for (y, line) in (top..area.height).zip(&self.footer) {
+            text::put_line_cut(buffer, area, y, line, self.theme.glyphs.ellipsis);
+        }
     }
 }
 
@@ -161,29 +177,6 @@ impl Partitions<'_> {
     /// The rows that fit into `height` lines, after the heading and the lines below.
     pub fn visible(&self, height: u16) -> u16 {
         height.saturating_sub(1 + self.footer.len() as u16)
-    }
-}
-
-impl Widget for &Partitions<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
-        let area = area.intersection(buffer.area);
-        if area.is_empty() {
-            return;
-        }
-        self.table.draw(self.theme, area, buffer);
-        if self.listed == 0 {
-            text::put(
-                buffer,
-                area,
-                (0, 1),
-                "no partition",
-                self.theme.styles.text.dim,
-            );
-        }
-        let top = 1 + self.table.rows.len().max(1) as u16;
-        for (y, line) in (top..area.height).zip(&self.footer) {
-            text::put_line_cut(buffer, area, y, line, self.theme.glyphs.ellipsis);
-        }
     }
 }
 

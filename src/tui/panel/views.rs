@@ -92,12 +92,12 @@ static VIEWS: &[Entry] = views! {
         if |it| it.config().is_transactional() && !it.config().groups.is_empty() => CONSUMERS;
 
     Cluster Standard "Cluster", "Cluster" if always
-        => AsPanel(|scene, area| with_rows(cluster::Cluster::read_rows(scene, area.height)));
+        => AsPanel(|scene, area| with_rows(cluster::Cluster::read(scene, area.height)));
 
     Warnings Activity "Activity", "Activity" if is_overview
         => AsPanel(|scene, area| with_rows(activity::Activity::read(scene, area)));
     Warnings Standard "Warnings", "Warn" if always
-        => AsPanel(|scene, area| with_rows(warnings::Warnings::read_rows(scene, area)));
+        => AsPanel(|scene, area| with_rows(warnings::Warnings::read(scene, area)));
 
     Events Standard "Events", "Events" if always => EVENTS;
     Events UnfoldedEvents "Events, unfolded", "Events" if always => EVENTS;
@@ -111,7 +111,7 @@ static VIEWS: &[Entry] = views! {
     Expectations Producers "Producers", "Producers" if |it| !lists_producers(it) => PRODUCERS;
 
     Ledger Standard "Ledger", "Ledger" if always
-        => AsPanel(|scene, area| without_rows(ledger::Ledger::for_height(scene, area.height)));
+        => AsPanel(|scene, area| without_rows(ledger::Ledger::read(scene, area.height)));
 };
 
 /// The views of an operator on call. A pane that is not listed here is hidden.
@@ -155,7 +155,7 @@ const WAIT: Reader = LanesIf(has_buffer_lanes, buffer::wait, |scene, area| {
     }
 });
 const PARTITIONS: Reader = LanesIf(has_load_lanes, partitions::lanes::read, |scene, area| {
-    with_rows(partitions::Partitions::read_rows(scene, area))
+    with_rows(partitions::Partitions::read(scene, area))
 });
 const TOPICS: Reader = LanesIf(has_load_lanes, partitions::lanes::read, |scene, area| {
     with_rows(partitions::by_topic::read(scene, area))
@@ -167,7 +167,7 @@ const MARKERS: Reader = LanesIf(
     |scene, area| without_rows(markers::timeline::Timeline::read(scene, area)),
 );
 const CONSUMERS: Reader = AsPanel(|scene, area| with_rows(consumers::Consumers::read(scene, area)));
-const EVENTS: Reader = AsPanel(|scene, area| with_rows(events::Events::read_rows(scene, area)));
+const EVENTS: Reader = AsPanel(|scene, area| with_rows(events::Events::read(scene, area)));
 const LOGS: Reader = AsPanel(|scene, area| without_rows(logs::LogsPane::read(scene, area)));
 const RUNBOOK: Reader = AsPanel(|scene, area| with_rows(runbook::read(scene, area)));
 const PRODUCERS: Reader = AsPanel(|scene, area| with_rows(producers::read(scene, area)));

@@ -10,7 +10,6 @@ pub(super) mod threads;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::compact::Sort;
 use crate::insight::measurement::pipeline::restart_text;
@@ -258,7 +257,38 @@ impl Panel for Wait<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
+        let area = area.intersection(buffer.area);
+        if area.is_empty() {
+            return;
+        }
+        let area = threads::draw(&self.threads, self.first, area, buffer);
+        let heading = self.heading(area);
+        for (y, line) in (0..).zip(&heading) {
+            text::put_line_cut(buffer, area, y, line, self.theme.glyphs.ellipsis);
+        }
+        let rest = below(area, heading.len() as u16 + u16::from(area.height >= 16));
+        if rest.height < 3 {
+            return;
+        }
+
+        let sums = summed(&self.truth_history, self.thread_count);
+        let [reported, actual] = self.curves(&sums);
+        let chart = Chart {
+            theme: self.theme,
+            window: self.window,
+            top: axis_top([&self.metric_history, &sums]).max(self.top_beside),
+            label: axis_label,
+            layers: &[],
+            thresholds: &self.thresholds,
+            marks: self.marks,
+        };
+        let extras = Extras {
+            label_width: LABEL_CELLS,
+            bands: &[],
+            curves: &[actual, reported],
+            previous: &summed(&self.previous, self.thread_count),
+        };
+        chart.draw(&extras, rest, buffer);
     }
 }
 
@@ -409,43 +439,6 @@ impl Wait<'_> {
             }
             _ => Line::from(self.theme.dim("no thread is waiting for memory")),
         }
-    }
-}
-
-impl Widget for &Wait<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
-        let area = area.intersection(buffer.area);
-        if area.is_empty() {
-            return;
-        }
-        let area = threads::draw(&self.threads, self.first, area, buffer);
-        let heading = self.heading(area);
-        for (y, line) in (0..).zip(&heading) {
-            text::put_line_cut(buffer, area, y, line, self.theme.glyphs.ellipsis);
-        }
-        let rest = below(area, heading.len() as u16 + u16::from(area.height >= 16));
-        if rest.height < 3 {
-            return;
-        }
-
-        let sums = summed(&self.truth_history, self.thread_count);
-        let [reported, actual] = self.curves(&sums);
-        let chart = Chart {
-            theme: self.theme,
-            window: self.window,
-            top: axis_top([&self.metric_history, &sums]).max(self.top_beside),
-            label: axis_label,
-            layers: &[],
-            thresholds: &self.thresholds,
-            marks: self.marks,
-        };
-        let extras = Extras {
-            label_width: LABEL_CELLS,
-            bands: &[],
-            curves: &[actual, reported],
-            previous: &summed(&self.previous, self.thread_count),
-        };
-        chart.draw(&extras, rest, buffer);
     }
 }
 

@@ -4,7 +4,6 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::insight::diagnosis::warning::{History, Standing, Warning};
 use crate::text::number;
@@ -33,7 +32,7 @@ pub struct Warnings<'a> {
 }
 
 impl<'a> Warnings<'a> {
-    pub(crate) fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+    pub(crate) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         let theme = scene.theme();
         if scene.is_secret() {
             return (Self::hidden(scene, area), Vec::new());
@@ -177,12 +176,6 @@ impl Panel for Warnings<'_> {
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.render(area, buffer);
-    }
-}
-
-impl Widget for &Warnings<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
         text::put_lines(buffer, area, &self.lines);
     }
 }

@@ -17,7 +17,7 @@ const DIGITS_MAX: usize = 9;
 const ARROW_CELLS: usize = 2;
 
 /// The offers follow the first chain, where a small screen still shows them.
-pub(crate) fn with_offers(
+pub(crate) fn lines(
     theme: &Theme,
     chains: &[Chain],
     offers: &[Offer],

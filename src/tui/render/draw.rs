@@ -18,7 +18,7 @@ use crate::sim::time::SimTime;
 use crate::tui::layout::{self, Slot};
 use crate::tui::panel::difference::Difference;
 use crate::tui::panel::footer::Footer;
-use crate::tui::panel::header::{Header, Labels};
+use crate::tui::panel::header::Header;
 use crate::tui::panel::{self, caption};
 use crate::tui::render::plan::Plan;
 use crate::tui::scene::Scene;
@@ -51,7 +51,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     let other = scene.other();
     let plan = Plan::of(area, scene);
     let dashboard = &plan.dashboard;
-    Header::read(scene).draw(&Labels::read(scene), dashboard.header, buffer);
+    Header::read(scene).draw(dashboard.header, buffer);
     let focused = if scene.model.is_at_console() {
         Some(plan.console)
     } else {

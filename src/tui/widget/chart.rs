@@ -47,16 +47,6 @@ impl Sample {
         }
     }
 
-    /// `total` minus this sample, which turns available bytes into used bytes.
-    #[must_use]
-    pub const fn taken_from(self, total: f64) -> Self {
-        Self {
-            min: total - self.max,
-            mean: total - self.mean,
-            max: total - self.min,
-        }
-    }
-
     /// The sum of two samples.
     #[must_use]
     pub const fn plus(self, other: Self) -> Self {

@@ -5,13 +5,13 @@ use kdrill::insight::diagnosis::why::{Question, why};
 use kdrill::kafka::hash::murmur2_partition;
 use kdrill::scenario::library;
 use kdrill::session::Session;
+use kdrill::tui::panel::Panel;
 use kdrill::tui::panel::partitions::Partitions;
 use kdrill::tui::scene::Scene;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::widgets::Widget;
 use regex::Regex;
 
 use crate::support::sandbox::Sandbox;
@@ -43,9 +43,9 @@ fn command(stage: Stage, line: &str) -> Stage {
 fn bars(stage: &Stage) -> (String, String) {
     let scene = Scene::new(&stage.run.model, &stage.run.session);
     let area = Rect::new(0, 0, 140, 400);
-    let pane = Partitions::read_rows(&scene, area).0;
+    let pane = Partitions::read(&scene, area).0;
     let mut buffer = Buffer::empty(area);
-    pane.render(area, &mut buffer);
+    pane.draw(area, &mut buffer);
     (
         pane.title_value().to_string(),
         kdrill::tui::style::text::of_buffer(&buffer),
@@ -359,9 +359,9 @@ fn the_bars_fit_any_area() {
             .step_by(3)
             .flat_map(|x| (0..14).map(move |y| Rect::new(0, 0, x, y)))
         {
-            Partitions::read_rows(&scene, area)
+            Partitions::read(&scene, area)
                 .0
-                .render(area, &mut Buffer::empty(area));
+                .draw(area, &mut Buffer::empty(area));
         }
     }
 }

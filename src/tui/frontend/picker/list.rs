@@ -10,7 +10,7 @@ use super::{Activity, Item, PATH, Picker, Section, preview};
 use crate::scenario::library::{Reason, heading};
 use crate::sim::time::SimTime;
 use crate::text::number;
-use crate::tui::keys::keymap::Context;
+use crate::tui::keys::bindings::Context;
 use crate::tui::layout::{self, centered};
 use crate::tui::panel::footer::keys_line;
 use crate::tui::style::text;

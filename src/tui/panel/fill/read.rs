@@ -42,12 +42,6 @@ impl<'a> Fill<'a> {
             .as_ref()
             .map_or_else(BufferView::default, |view| view.buffer);
         let cells = plot_columns(area, LABEL_CELLS);
-        let available = scene.of_producer(
-            |it| Metric::client(it, ProducerMetric::BufferAvailableBytes),
-            cells,
-        );
-        let states = states(scene, cells);
-        let [in_flight, .., retrying] = &states;
         let total = buffer.total_bytes as f64;
         Self {
             theme: scene.theme(),
@@ -61,18 +55,9 @@ impl<'a> Fill<'a> {
             window: scene.window(),
             marks: &scene.marks,
             thresholds: thresholds(scene, total),
-            taken: available
-                .into_iter()
-                .map(|one| one.map(|one| one.taken_from(total)))
-                .collect(),
             written: scene.of_producer(|it| Metric::own(it, OwnMetric::WrittenBytes), cells),
-            sent: in_flight
-                .iter()
-                .zip(retrying)
-                .map(|(&a, &b)| Some(a?.plus(b?)))
-                .collect(),
             top_beside: scene.other().map_or(0.0, |other| top(&other)),
-            states,
+            states: states(scene, cells),
             previous: previous(scene, cells),
             metrics: Metrics::if_shown(scene),
             first: scene.model.panes[Pane::Fill].scroll,

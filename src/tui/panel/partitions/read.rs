@@ -41,7 +41,7 @@ pub(super) enum Role {
 }
 
 impl<'a> Partitions<'a> {
-    pub fn read_rows(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
+    pub fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
         Self::read_as(scene, area, Role::Main)
     }
 
