@@ -127,11 +127,11 @@ impl Scene<'_> {
 
     /// An estimate of the lines that the playbook may need; 0 without one.
     fn playbook_lines(&self) -> usize {
-        let playbook = self.session.playbook();
-        match 2 * playbook.alerts.len() + playbook.victory.len() + 2 * playbook.steps.len() {
-            0 => 0,
-            lines => 2 + lines,
+        if !self.session.scenario().is_rehearsal() {
+            return 0;
         }
+        let playbook = self.session.playbook();
+        2 + 2 * playbook.alerts.len() + playbook.victory.len() + 2 * playbook.steps.len()
     }
 
     /// The lines that the transaction markers may come to need; 0 without transactions.
