@@ -128,7 +128,7 @@ impl SendBuffer {
 }
 
 impl ClientTransport {
-    /// Reads a validated client configuration.
+    /// Reads a client's properties. The client's settings hold the result.
     pub(crate) fn of(client: Component, given: &Pairs) -> Self {
         let is_java = client != Component::Librdkafka;
         // These defaults are the same in every version.

@@ -21,6 +21,7 @@ use super::values::Values;
 use super::{
     ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, key_note, nearest_name, not_modelled,
 };
+use crate::kafka::transport::ClientTransport;
 
 const AUTO_COMMIT: &str = "enable.auto.commit";
 const GROUP_PROTOCOL: &str = "group.protocol";
@@ -56,7 +57,7 @@ pub fn validate(
     notes.extend(not_modelled(pairs, |name| {
         find(name).filter(|key| key.is_known_to(version))
     }));
-    let mut settings = settings(version, &values);
+    let mut settings = settings(version, &values, pairs);
     offset_reset(&values, &mut settings, &mut problems, &mut notes);
     assignors(&values, &mut settings, &mut problems);
     group_protocol(&values, &mut problems, &mut notes);
@@ -69,13 +70,18 @@ pub fn validate(
 }
 
 /// The settings before key-specific rules are applied.
-fn settings(version: KafkaVersion, values: &Values<'_>) -> ConsumerSettings {
+fn settings(
+    version: KafkaVersion,
+    values: &Values<'_>,
+    pairs: &[(String, String)],
+) -> ConsumerSettings {
     let default = ConsumerSettings::defaults(version);
     let ms = |name: &str, default_ms: u64| values.clamped(name).unwrap_or(default_ms);
     let retry = backoff(values, "retry.backoff", default.retry_backoff);
     let client_id = values.text("client.id").filter(|id| !id.is_empty());
     ConsumerSettings {
         version,
+        transport: ClientTransport::of(Component::Consumer, pairs),
         client_id: client_id.map(str::to_owned),
         session_timeout_ms: ms(SESSION, default.session_timeout_ms).max(1),
         heartbeat_interval_ms: ms(HEARTBEAT, default.heartbeat_interval_ms).max(1),

@@ -63,7 +63,7 @@ pub fn validate(
     }));
     notes.extend(partitioner_note(version, &values));
     let mut outcome = rules::Outcome {
-        settings: effective::settings(version, &values),
+        settings: effective::settings(version, &values, pairs),
         problems,
         notes,
     };

@@ -94,7 +94,7 @@ pub fn validate(
     let values = Values::of(read, set);
     notes.extend(warnings(&written));
     let mut outcome = rules::Outcome {
-        settings: effective::settings(version, &values),
+        settings: effective::settings(version, &values, pairs),
         problems,
         notes,
         written,

@@ -6,6 +6,8 @@
 use super::super::backoff::ExponentialBackoff;
 use super::super::version::KafkaVersion;
 use super::producer::MetricsSettings;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::transport::ClientTransport;
 
 /// The effective settings of one Java consumer.
 ///
@@ -46,6 +48,8 @@ pub struct ConsumerSettings {
     pub connection_setup_timeout: ExponentialBackoff,
     /// The windows of the client's own metrics.
     pub metrics: MetricsSettings,
+    /// Its socket buffers and security protocol.
+    pub(crate) transport: ClientTransport,
 }
 
 /// The limits of one Fetch request.
@@ -182,6 +186,7 @@ impl ConsumerSettings {
                 num_samples: 2,
                 sample_window_ms: 30_000,
             },
+            transport: ClientTransport::of(Component::Consumer, &[]),
         }
     }
 

@@ -9,6 +9,8 @@ use super::super::backoff::ExponentialBackoff;
 use super::super::custom_partitioner::CustomPartitioner;
 use super::super::hash::murmur2_partition;
 use super::super::version::KafkaVersion;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::transport::ClientTransport;
 
 /// The effective settings of one Java producer.
 ///
@@ -67,6 +69,8 @@ pub struct JavaProducerSettings {
     pub connections_max_idle_ms: u64,
     /// The windows of the client's own metrics.
     pub metrics: MetricsSettings,
+    /// Its socket buffers and security protocol.
+    pub(crate) transport: ClientTransport,
 }
 
 /// Which acknowledgement a producer waits for (`acks`).
@@ -243,6 +247,7 @@ impl JavaProducerSettings {
                 num_samples: 2,
                 sample_window_ms: 30_000,
             },
+            transport: ClientTransport::of(Component::Producer, &[]),
         }
     }
 }

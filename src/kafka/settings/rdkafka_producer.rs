@@ -7,6 +7,8 @@
 use super::super::rdkafka_partitioner::RdkafkaPartitioner;
 use super::super::rdkafka_version::RdkafkaVersion;
 use super::producer::{Acks, Compression, CompressionType, RecoveryStrategy};
+use crate::kafka::config::catalog::Component;
+use crate::kafka::transport::ClientTransport;
 
 /// The effective settings of one librdkafka producer.
 ///
@@ -75,6 +77,8 @@ pub struct RdkafkaProducerSettings {
     pub metadata: RdkafkaMetadataSettings,
     /// `statistics.interval.ms`, up to 86,400,000; `None` is never.
     pub statistics_interval_ms: Option<u64>,
+    /// Its socket buffers and security protocol.
+    pub(crate) transport: ClientTransport,
 }
 
 /// The limits of the producer queue, over all topics and partitions.
@@ -242,6 +246,7 @@ impl RdkafkaProducerSettings {
             connections: RdkafkaConnectionSettings::DEFAULT,
             metadata: RdkafkaMetadataSettings::DEFAULT,
             statistics_interval_ms: None,
+            transport: ClientTransport::of(Component::Librdkafka, &[]),
         }
     }
 }

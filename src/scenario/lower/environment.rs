@@ -5,7 +5,7 @@ use crate::compact::SortedMap;
 use crate::insight::observation::events::symptom::client_name;
 use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
 use crate::kafka::listeners::Listeners;
-use crate::kafka::transport::{self, ClientTransport};
+use crate::kafka::transport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::sim::command::Command;
@@ -76,9 +76,7 @@ pub(super) fn producer(
 ) -> ClientHost {
     let mut host = client(world, fields);
     // The instances of one application share its credentials.
-    if fields.has("count")
-        && ClientTransport::of(config.client.component(), &config.given).is_authenticated()
-    {
+    if fields.has("count") && config.client.transport().is_authenticated() {
         host.principal = host
             .principal
             .or_else(|| fields.text("name").map(str::to_owned));

@@ -4,7 +4,6 @@
 use strum::VariantArray;
 
 use crate::kafka::settings::{Acks, IsolationLevel};
-use crate::kafka::transport::ClientTransport;
 use crate::sim::ids::{GroupIndex, ProducerIndex};
 
 use super::victims::{Host, PartitionLoad};
@@ -80,9 +79,7 @@ impl Need {
             Self::Transactional => client.transactional_id().is_some(),
             Self::NotTransactional => client.transactional_id().is_none(),
             Self::AcksAll => client.acks() == Some(Acks::All),
-            Self::Sasl => ClientTransport::of(client.component(), &producer.given)
-                .sasl
-                .is_some(),
+            Self::Sasl => client.transport().sasl.is_some(),
             Self::Authorizer => host.loaded.config.acls.is_some(),
             Self::Replicated => at.replicas.len() > 1,
             Self::SpareReplica => at.replicas.len() > at.min_isr,

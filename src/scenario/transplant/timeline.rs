@@ -6,7 +6,6 @@
 use toml::Value;
 
 use crate::command::mentions::NameKind::{Broker, Client, ListedBroker};
-use crate::kafka::transport::ClientTransport;
 use crate::scenario::{Scenario, Source};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -57,7 +56,7 @@ impl Incident {
         roles.other_clients.clear();
         roles.partition.get_or_insert(0);
         let client = &roles.producer.client;
-        let transport = ClientTransport::of(client.component(), &roles.producer.given);
+        let transport = client.transport();
         let acls = &incident.loaded.config.acls;
         let needs = [
             client.transactional_id().map(|_| Need::Transactional),

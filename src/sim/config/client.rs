@@ -8,6 +8,7 @@ use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
 use crate::kafka::rdkafka_partitioner::Choice;
 use crate::kafka::settings::{Acks, JavaProducerSettings, RdkafkaProducerSettings, RequiredAcks};
+use crate::kafka::transport::ClientTransport;
 use crate::sim::time::SimSpan;
 
 /// Which client library, with its effective configuration.
@@ -66,6 +67,13 @@ impl ClientConfig {
         match self {
             Self::Java(settings) => settings.client_id.as_deref().unwrap_or(FIRST_CLIENT_ID),
             Self::Rdkafka(settings) => &settings.client_id,
+        }
+    }
+
+    pub(crate) fn transport(&self) -> ClientTransport {
+        match self {
+            Self::Java(settings) => settings.transport,
+            Self::Rdkafka(settings) => settings.transport,
         }
     }
 

@@ -1,6 +1,5 @@
 //! The hosts of brokers and clients, and a client's identity on the network.
 
-use crate::kafka::config::catalog::Component;
 use crate::kafka::transport::ClientTransport;
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
@@ -66,13 +65,8 @@ impl Config {
     /// A client's transport, as its properties configure it.
     pub(crate) fn transport(&self, client: ClientIndex) -> ClientTransport {
         match client {
-            ClientIndex::Producer(it) => {
-                let producer = &self.producers[it.index()];
-                ClientTransport::of(producer.client.component(), &producer.given)
-            }
-            ClientIndex::Consumer(it) => {
-                ClientTransport::of(Component::Consumer, &self.consumers[it.index()].given)
-            }
+            ClientIndex::Producer(it) => self.producers[it.index()].client.transport(),
+            ClientIndex::Consumer(it) => self.consumers[it.index()].settings.transport,
         }
     }
 }

@@ -9,7 +9,6 @@ use super::java::sleep::Sleep;
 use super::rdkafka::Rdkafka;
 use super::thread_time::ThreadTime;
 use super::{NextClient, Producer};
-use crate::kafka::transport::ClientTransport;
 use crate::sim::config::ClientConfig;
 use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::Fact;
@@ -102,10 +101,7 @@ impl Producer {
             self.next_client = NextClient::Unconstructible;
             return self.exit(ctx, ProcessState::Exited, 0);
         }
-        let parts = (
-            ClientTransport::of(self.settings.component(), &self.given),
-            self.thread_time(ctx),
-        );
+        let time = self.thread_time(ctx);
         let earlier = self.client.take();
         if let Some(earlier) = &earlier {
             let counts = with_client!(earlier, client => client.counts());
@@ -114,8 +110,7 @@ impl Producer {
         let (client, client_id) = match &self.settings {
             ClientConfig::Java(settings) => {
                 let settings = Arc::clone(settings);
-                let mut client =
-                    Client::new(ctx.config, self.me, settings, self.incarnation, parts);
+                let mut client = Client::new(ctx.config, self.me, settings, self.incarnation, time);
                 if let Some(earlier) = earlier.as_ref().and_then(Library::java) {
                     client.follow(earlier);
                 }
@@ -126,7 +121,7 @@ impl Producer {
             }
             ClientConfig::Rdkafka(settings) => {
                 let incarnation = (self.incarnation, ctx.now);
-                let mut client = Rdkafka::new(ctx.config, self.me, settings, incarnation, parts);
+                let mut client = Rdkafka::new(ctx.config, self.me, settings, incarnation, time);
                 if let Some(earlier) = earlier.as_ref().and_then(Library::rdkafka) {
                     client.follow(earlier);
                 }

@@ -47,7 +47,6 @@ use crate::compact::SortedMap;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::rdkafka_error::RdkafkaError;
 use crate::kafka::settings::RdkafkaProducerSettings;
-use crate::kafka::transport::ClientTransport;
 use crate::sim::Sparse;
 use crate::sim::config::Config;
 use crate::sim::fact::Exception;
@@ -174,7 +173,7 @@ impl Rdkafka {
         me: ProducerIndex,
         settings: &RdkafkaProducerSettings,
         (incarnation, now): (u16, SimTime),
-        (transport, time): (ClientTransport, ThreadTime),
+        time: ThreadTime,
     ) -> Self {
         let brokers = config.brokers.len();
         let threads = brokers + usize::from(settings.transactional_id.is_some());
@@ -197,7 +196,7 @@ impl Rdkafka {
             broker_count: brokers as u16,
             is_main_due: false,
             alarms: Alarms::default(),
-            connections: Connections::new((me, rank), brokers, transport),
+            connections: Connections::new((me, rank), brokers, settings.transport),
             metadata: Metadata::new(now, settings.metadata.refresh_interval_ms),
             bootstrap: Bootstrap::NEW,
             producer_ids: ProducerIds::new(settings, now),

@@ -12,14 +12,21 @@ use super::super::super::version::KafkaVersion;
 use super::super::class_names;
 use super::super::values::Values;
 use super::PARTITIONER_CLASS;
+use crate::kafka::config::catalog::Component;
+use crate::kafka::transport::ClientTransport;
 
 /// The settings before cross-key rules are applied.
-pub(super) fn settings(version: KafkaVersion, values: &Values) -> JavaProducerSettings {
+pub(super) fn settings(
+    version: KafkaVersion,
+    values: &Values,
+    pairs: &[(String, String)],
+) -> JavaProducerSettings {
     let default = JavaProducerSettings::defaults(version);
     let ms = |name, default_ms: u64| values.clamped(name).unwrap_or(default_ms);
     let retry = backoff(values, "retry.backoff", default.retry_backoff);
     JavaProducerSettings {
         version,
+        transport: ClientTransport::of(Component::Producer, pairs),
         client_id: client_id(values),
         client_rack: text(values, "client.rack"),
         acks: values.text("acks").map_or(default.acks, acks),

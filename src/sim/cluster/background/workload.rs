@@ -7,7 +7,6 @@ use crate::kafka::backoff::ExponentialBackoff;
 use crate::kafka::compression::{Codec, Curve, Writer};
 use crate::kafka::settings::{Acks, CompressionType, StoredCompression};
 use crate::kafka::size::BATCH_OVERHEAD;
-use crate::kafka::transport::ClientTransport;
 use crate::sim::cluster::broker::bulk::Batching;
 use crate::sim::config::focus::Service;
 use crate::sim::config::{ClientConfig, Config, LinkConfig, LoadConfig, Rate};
@@ -67,7 +66,7 @@ pub(super) struct Route {
 impl Workload {
     pub(super) fn of(service: &Service, config: &Config) -> impl Iterator<Item = Self> {
         let producer = &config.producers[service.first().index()];
-        let transport = ClientTransport::of(producer.client.component(), &producer.given);
+        let transport = producer.client.transport();
         producer.loads.iter().map(move |load| {
             let instances = service.producers.len() as f64;
             let client = &producer.client;

@@ -11,7 +11,6 @@ use smallvec::SmallVec;
 use crate::compact::SortedMap;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::settings::JavaProducerSettings;
-use crate::kafka::transport::ClientTransport;
 use crate::sim::Sparse;
 use crate::sim::config::Config;
 use crate::sim::fact::Exception;
@@ -148,8 +147,9 @@ impl Client {
         me: ProducerIndex,
         settings: Arc<JavaProducerSettings>,
         incarnation: u16,
-        (transport, time): (ClientTransport, ThreadTime),
+        time: ThreadTime,
     ) -> Self {
+        let transport = settings.transport;
         let seed = config.seed;
         let brokers = config.brokers.len();
         let major = u32::from(me.0);
