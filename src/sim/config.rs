@@ -197,6 +197,7 @@ pub enum HistoryDetail {
 pub struct ProducerConfig {
     /// Name in the scenario.
     pub name: String,
+    pub(crate) origin: ProducerOrigin,
     /// The client with its effective configuration.
     pub client: ClientConfig,
     /// The rack of its host, if known, for counting cross-rack bytes. The client's `client.rack`
@@ -217,6 +218,18 @@ pub struct ProducerConfig {
     pub trace: Vec<Vec<u8>>,
     /// The compression curves of its payloads, for the codecs that the run will use.
     pub curves: Arc<[KnownCurve]>,
+}
+
+/// What brings a producer into a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ProducerOrigin {
+    Scenario,
+    /// `producer clone`. The `original` is not a clone itself.
+    Clone {
+        original: ProducerIndex,
+    },
+    /// One of Kafka's tools, or `kcat`.
+    Tool,
 }
 
 /// A monitoring agent beside a Java client.

@@ -13,7 +13,9 @@ use crate::scenario::read::Fields;
 use crate::scenario::set;
 use crate::sim::config::focus::Service;
 use crate::sim::config::host::ClientHost;
-use crate::sim::config::{ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, THREADS_MAX};
+use crate::sim::config::{
+    ClientConfig, Monitor, PRODUCERS_MAX, ProducerConfig, ProducerOrigin, THREADS_MAX,
+};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -133,6 +135,7 @@ pub(super) fn producers(world: &mut World<'_>, plan: &Plan<'_>) -> Vec<ProducerC
     let mut first = ProducerConfig {
         host: ClientHost::default(),
         name: String::new(),
+        origin: ProducerOrigin::Scenario,
         rack: client
             .java()
             .and_then(|client| client.client_rack.clone())

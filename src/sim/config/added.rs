@@ -4,7 +4,7 @@
 //! timeline in written order, then typed ones. A saved run writes them in that order too. Nothing
 //! in the run depends on a reserved index until its command runs.
 
-use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, TopicConfig};
+use super::{CONSUMERS_MAX, Config, ConsumerConfig, ProducerConfig, ProducerOrigin, TopicConfig};
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::tool::ToolProducer;
@@ -56,9 +56,13 @@ impl Config {
         match command {
             _ if !self.lacks_place_for(command) => {}
             Command::CloneProducer { original, .. } => {
+                let origin = ProducerOrigin::Clone {
+                    original: self.original_of(*original),
+                };
                 let original = &self.producers[original.index()];
                 self.producers.push(ProducerConfig {
                     name: self.name_of_clone(&original.name),
+                    origin,
                     start: SimTime::NEVER,
                     ..original.clone()
                 });
@@ -150,6 +154,7 @@ impl Config {
         }
         self.producers.push(ProducerConfig {
             name: self.unused_name(tool.name),
+            origin: ProducerOrigin::Tool,
             client: tool.client.clone(),
             rack: None,
             host: ClientHost::default(),
@@ -165,12 +170,18 @@ impl Config {
         true
     }
 
-    /// Whether a tool started this producer. Every other added producer is named as a clone.
+    /// The producer that a clone descends from; any other producer itself.
+    pub(crate) fn original_of(&self, producer: ProducerIndex) -> ProducerIndex {
+        match self.producers[producer.index()].origin {
+            ProducerOrigin::Clone { original } => original,
+            ProducerOrigin::Scenario | ProducerOrigin::Tool => producer,
+        }
+    }
+
+    /// Whether a tool started this producer.
     pub(crate) fn is_tool(&self, producer: ProducerIndex) -> bool {
-        let added = &self.producers[self.first_producers().len()..];
-        let at = producer.index().checked_sub(self.first_producers().len());
-        at.and_then(|at| added.get(at))
-            .is_some_and(|it| !it.name.contains("-clone"))
+        let config = self.producers.get(producer.index());
+        config.is_some_and(|it| it.origin == ProducerOrigin::Tool)
     }
 
     /// The producers that tools have started.

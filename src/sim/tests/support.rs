@@ -14,8 +14,8 @@ use crate::sim::config::host::{BrokerHost, ClientHost};
 use crate::sim::config::{
     Added, Arrival, AtEnd, AwaitAcks, BrokerConfig, ClientConfig, Config, ConsumerConfig,
     ExistingTopic, GroupConfig, HistoryDetail, KeyChoice, KeyConfig, LinkConfig, LoadConfig,
-    MovedLeader, OnFailed, OnRefused, Pacing, Polling, ProducerConfig, Rate, RateStep, TopicConfig,
-    TransactionConfig, ValueConfig,
+    MovedLeader, OnFailed, OnRefused, Pacing, Polling, ProducerConfig, ProducerOrigin, Rate,
+    RateStep, TopicConfig, TransactionConfig, ValueConfig,
 };
 use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::{Fact, Stamped};
@@ -108,6 +108,7 @@ pub fn producer_of(version: KafkaVersion, name: &str, given: &[(&str, &str)]) ->
     let given = owned(given);
     let (settings, _) = java::validate(version, &given).expect("a valid client");
     ProducerConfig {
+        origin: ProducerOrigin::Scenario,
         name: name.to_string(),
         client: ClientConfig::Java(Arc::new(settings)),
         given,
