@@ -137,7 +137,6 @@ fn parse_errors_point_at_the_invalid_word() {
         "kafka-configs.sh --alter --entity-type clients --add-config producer_byte_rate=1",
         "kafka-configs.sh --alter --client shop --add-config producer_byte_rate=fast",
         "kafka-configs.sh --alter --client shop --add-config producer_byte_rate=0",
-        "kafka-configs.sh --alter --client shop --add-config consumer_byte_rate=1",
         "kafka-configs.sh --alter --topic missing --add-config retention.ms=1",
         "kafka-configs.sh --alter --topic events --add-config no.such.config=1",
         "kafka-configs.sh --alter --topic events --add-config min.insync.replicas=0",

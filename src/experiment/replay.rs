@@ -299,7 +299,7 @@ impl<'a> Replayer<'a> {
         let share = share.saturating_sub(self.spent - spent);
         session.reduce_to_replay();
         if variation.seed > 0 {
-            session.insight().stop_diagnosing();
+            session.stop_diagnosing();
         }
         for &fault in &variation.omitted {
             session.omit(&self.faults[fault].commands);

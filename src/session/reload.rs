@@ -74,7 +74,7 @@ impl Session {
     }
 
     /// This run in a changed scenario. With other hosts, its commands are parsed again.
-    pub(super) fn spec_for(&self, scenario: Scenario) -> RunSpec {
+    pub(crate) fn spec_for(&self, scenario: Scenario) -> RunSpec {
         let mut spec = self.spec.clone();
         if !scenario.has_hosts_of(&spec.scenario) {
             (spec.attempt.log, _) = retyped(self.journal(), &scenario.config);

@@ -131,6 +131,11 @@ impl Session {
         self.rehearsal = None;
     }
 
+    /// Speeds up a replay of which only the totals matter.
+    pub(crate) const fn stop_diagnosing(&mut self) {
+        self.insight.stop_diagnosing();
+    }
+
     /// A copy of this finished run that goes on until `end`, without expectations.
     pub(crate) fn prolonged(&self, end: SimTime) -> Self {
         let mut copy = self.clone();

@@ -173,7 +173,7 @@ impl Session {
     }
 
     /// Restores the default partitioner. No value of `partitioner.class` selects it.
-    pub(super) fn remove_partitioner(
+    pub(crate) fn remove_partitioner(
         &self,
         (producer, table): (ProducerIndex, &str),
         sets: &mut Vec<String>,

@@ -198,15 +198,18 @@ impl Machine<'_> {
 
     /// The name of the deployment or service that a process belongs to.
     fn service_name(&self, process: Process) -> String {
-        let name = self.grammar_name(process);
+        let config = self.backend.simulation().config();
+        let name = self.grammar_name(match process {
+            Process::Producer(it) => Process::Producer(config.original_of(it)),
+            other => other,
+        });
         let service = match process {
             Process::Broker(_) => "kafka",
             Process::Consumer(_) => name.rsplit_once('/').map_or(&*name, |it| it.0),
             _ => {
-                let name = name.split("-clone").next().unwrap_or_default();
                 let parts = name.rsplit_once('-');
                 let member = parts.filter(|it| it.1.parse::<u32>().is_ok());
-                member.map_or(name, |it| it.0)
+                member.map_or(&*name, |it| it.0)
             }
         };
         service.to_owned()

@@ -30,10 +30,10 @@ pub fn written(text: &str) -> Arc<Scenario> {
     })
 }
 
-/// Loads a scenario, and panics if it is invalid.
+/// Loads a scenario for the default layout, and panics if it is invalid.
 pub fn loaded(source: Source) -> Arc<Scenario> {
     match scenario::open(source, &Overrides::default()) {
-        Ok(scenario) => Arc::new(scenario),
+        Ok(scenario) => Arc::new(scenario.without_presentation()),
         Err(problems) => panic!("{}", problems.render(Paint::Plain)),
     }
 }
@@ -98,7 +98,7 @@ pub fn report_of(session: &Session) -> String {
     Report::of(session).render(Format::Text)
 }
 
-/// A scenario at its start, with the keys that only `scenario::open` keeps.
+/// A scenario at its start, with its view and captions.
 pub fn open_text(text: &str, memory: Memory) -> Session {
     let source = Source::Text {
         name: "test".to_owned(),

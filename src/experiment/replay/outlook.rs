@@ -20,7 +20,6 @@ use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::scenario::{Overrides, Source};
 use crate::session::faults::{self, Fault, Remainder};
-use crate::session::snapshot::Snapshots;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::config::{ClientConfig, Config};

@@ -20,7 +20,7 @@ fn analysis(run: &Session) -> String {
     let summary = run.run_summary();
     let triage = &summary.triage;
     let faults = run.suspect_faults();
-    let fixes = |it| run.proposals(it, &super::super::faults::behind(&faults, it));
+    let fixes = |it| run.proposals(it, &crate::session::faults::behind(&faults, it));
     let fixes: Vec<_> = triage.leads().map(fixes).collect();
     format!(
         "{:?} {:?} {:?} {:?} {fixes:?}",

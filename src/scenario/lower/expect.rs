@@ -370,7 +370,8 @@ fn never_matches(
     config: &Config,
 ) -> Option<(&'static str, &'static str)> {
     match &check.event {
-        EventKind::Fact(FactKind::Symptom(_)) => None,
+        // Stored scenarios may give these a producer.
+        EventKind::Fact(kind) if kind.is_aside() => None,
         EventKind::Fact(kind) => (has_producer && !kind.has_producer())
             .then_some(("producer", "events of this kind belong to no producer")),
         EventKind::Exception(class) => {

@@ -1,7 +1,7 @@
-//! What each step does: the one model of a fault. A fault changes a [`Property`], and lasts until a
-//! later step restores it, be that a command or the end of `--for`.
+//! What each command does: the one model of a fault. A fault changes a [`Property`], and lasts until
+//! a later command restores it, be that a typed one or the end of `--for`.
 //!
-//! No match here has a wildcard arm, so a new kind of step does not compile without its effects.
+//! No match here has a wildcard arm, so a new command does not compile without its effects.
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
@@ -20,7 +20,7 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(crate) struct Effects {
     /// Those whose property and value do not depend on the cluster's state.
     pub(crate) assignments: Vec<Assignment>,
-    /// The steps with which `--for` restores them.
+    /// The commands with which `--for` restores them.
     pub(crate) undo: Vec<Command>,
     /// Whether it restarts a process or closes connections, which can do harm by itself.
     interrupts: bool,
@@ -73,7 +73,7 @@ impl Command {
 }
 
 impl Effects {
-    /// Whether the step does nothing but clear faults and quotas.
+    /// Whether the command does nothing but clear faults and quotas.
     pub(crate) fn only_clears(&self) -> bool {
         let clears = |it: &Assignment| {
             it.value == Value::Unset
@@ -275,7 +275,7 @@ impl Effects {
             }
             BrokerFault::Pause => {
                 self.set(process, Value::Hung);
-                self.undo.push(step(BrokerFault::Resume));
+                self.undo.push(command(BrokerFault::Resume));
             }
             BrokerFault::Start | BrokerFault::Resume => self.set(process, Value::Unset),
             BrokerFault::DiskRate(rate) => {
@@ -284,13 +284,16 @@ impl Effects {
             }
             BrokerFault::DiskFull => {
                 self.set_aspect(disk, Aspect::Space, Value::Broken);
-                self.undo = vec![step(BrokerFault::DiskHeal), Command::StartWhenDown(broker)];
+                self.undo = vec![
+                    command(BrokerFault::DiskHeal),
+                    Command::StartWhenDown(broker),
+                ];
             }
             BrokerFault::DiskHeal => self.set(disk, Value::Unset),
             BrokerFault::Slow(by) => {
                 let value = Value::Slow.when(by > SimSpan::ZERO);
                 self.set(Property::RequestTime(broker), value);
-                self.undo.push(step(BrokerFault::Slow(SimSpan::ZERO)));
+                self.undo.push(command(BrokerFault::Slow(SimSpan::ZERO)));
             }
             BrokerFault::Fence => self.interrupts = true,
         }
@@ -303,11 +306,11 @@ impl Effects {
         match fault {
             ProducerFault::Pause => {
                 self.set(process, Value::Hung);
-                self.undo.push(step(ProducerFault::Resume));
+                self.undo.push(command(ProducerFault::Resume));
             }
             ProducerFault::Crash => {
                 self.set(process, Value::Stopped);
-                self.undo.push(step(ProducerFault::Restart));
+                self.undo.push(command(ProducerFault::Restart));
             }
             ProducerFault::Resume | ProducerFault::Restart => self.set(process, Value::Unset),
         }
@@ -327,11 +330,11 @@ impl Effects {
         self.interrupts = fault == ConsumerFault::Restart;
         let value = match fault {
             ConsumerFault::Pause => {
-                self.undo.push(step(ConsumerFault::Resume));
+                self.undo.push(command(ConsumerFault::Resume));
                 Value::Hung
             }
             ConsumerFault::Crash | ConsumerFault::Close => {
-                self.undo.push(step(ConsumerFault::Restart));
+                self.undo.push(command(ConsumerFault::Restart));
                 Value::Stopped
             }
             ConsumerFault::Resume | ConsumerFault::Restart => Value::Unset,

@@ -55,17 +55,6 @@ fn killing_two_brokers_of_an_imported_cluster_takes_the_right_partitions_offline
 }
 
 #[test]
-fn the_released_loader_says_when_it_cannot_return_everything() {
-    let (sandbox, _) = imported("--describe topics.txt");
-    let scenario = open(
-        Source::Path(sandbox.path("new.toml")),
-        &Overrides::default(),
-    )
-    .unwrap();
-    assert!(scenario.notes[0].text.contains("`scenario::open`"));
-}
-
-#[test]
 fn a_listing_reads_the_same_in_every_layout_and_encoding() {
     let sandbox = Sandbox::of("import");
     let text = sandbox.read("topics.txt");

@@ -41,7 +41,10 @@ pub fn run_of(session: Session, settings: Settings) -> Run {
 impl Stage {
     pub fn of(scenario: Arc<Scenario>, size: (u16, u16), settings: Settings) -> Self {
         let run = run_of(Session::open(scenario, Memory::Snapshots), settings);
-        let load: Box<Loader<'static>> = Box::new(|name| Ok(Scenario::clone(&embedded(name))));
+        let load: Box<Loader<'static>> = Box::new(|name| {
+            let source = Source::Embedded(name.to_owned());
+            Ok(kdrill::scenario::open(source, &Overrides::default()).expect("valid"))
+        });
         let mut stage = Self {
             run,
             area: Rect::new(0, 0, size.0, size.1),

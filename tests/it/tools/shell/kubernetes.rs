@@ -1,5 +1,7 @@
 //! Tests the simulated `kubectl`: pods, revisions, events, nodes and volumes.
 
+use kdrill::session::{Memory, Session};
+
 use super::Shell;
 
 const POD: &str = "kubectl get pod desk --no-headers | awk '{print $2, $3, $4, $5}'";
@@ -156,5 +158,19 @@ fn heap_options_resize_every_brokers_heap() {
     shell.ok("kubectl set env statefulset/kafka KAFKA_HEAP_OPTS='-Xms1g -Xmx6g'");
     for pod in ["kafka-1", "kafka-3"] {
         shell.shows(&format!("kubectl exec {pod} -- env"), "OPTS=-Xmx6g\n");
+    }
+}
+
+#[test]
+fn only_a_real_clone_belongs_to_the_deployment_of_its_original() {
+    let scenario = crate::support::written(
+        "scenario = { title = 'Clones', duration = '60s' }
+        topic = [{ name = 't', partitions = 1 }]
+        producer = [{ name = 'git-clone', load = [{ topic = 't', rate = 1 }] }]",
+    );
+    let mut shell = Shell(Session::open(scenario, Memory::Snapshots));
+    shell.ok("sleep 1; producer clone git-clone; sleep 1");
+    for pod in ["git-clone", "git-clone-clone"] {
+        shell.shows(&format!("kubectl describe pod {pod}"), "app=git-clone");
     }
 }
