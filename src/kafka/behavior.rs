@@ -59,11 +59,6 @@ impl KafkaVersion {
         self.at_least(4, 1)
     }
 
-    /// Whether `flush()` refuses to run in a callback (4.1).
-    pub fn flush_is_strict(self) -> bool {
-        self.at_least(4, 1)
-    }
-
     /// Whether `flush()` also waits for the parts of a batch that is split meanwhile (4.2).
     pub(crate) fn flush_awaits_split_batches(self) -> bool {
         self.at_least(4, 2)
@@ -123,21 +118,9 @@ impl KafkaVersion {
         self >= Self::new(3, 9, 1)
     }
 
-    /// Whether the client speaks transaction version 2 (KIP-890).
-    pub fn speaks_transaction_version_2(self) -> bool {
-        self.at_least(4, 0)
-    }
-
     /// Whether a producer raises its own epoch after a failure instead of stopping (KIP-360).
     pub fn bumps_epochs(self) -> bool {
         self.at_least(2, 5)
-    }
-
-    /// How many samples a metric of `num_samples` keeps: one more since 3.8.
-    pub fn metric_samples_kept(self, num_samples: u32) -> u32 {
-        num_samples
-            .max(1)
-            .saturating_add(u32::from(self.at_least(3, 8)))
     }
 
     fn is_patched(self, major: u16, minor: u16, patch: u16) -> bool {
@@ -180,11 +163,5 @@ mod tests {
         let skips = |text| version(text).round_robin_skips();
         assert!(["2.4.0", "3.9.1"].into_iter().all(skips));
         assert!(!["2.3.1", "3.9.2", "4.0.0"].into_iter().any(skips));
-    }
-
-    #[test]
-    fn metrics_keep_one_sample_more_since_3_8() {
-        assert_eq!(version("3.7.2").metric_samples_kept(2), 2);
-        assert_eq!(version("3.8.0").metric_samples_kept(2), 3);
     }
 }

@@ -25,7 +25,7 @@ use super::exception::ExceptionClass;
 use super::version::KafkaVersion;
 use catalog::Component;
 
-pub use definition::{ConfigKey, DefaultValue, Importance, Line, Modelling, Valid, ValueKind};
+pub use definition::{ConfigKey, DefaultValue, Line, Modelling, Valid, ValueKind};
 pub use secrets::{is_secret, shown};
 
 /// The message of the exception that wraps a failure in the producer's constructor.

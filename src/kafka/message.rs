@@ -30,26 +30,9 @@ pub fn topic_not_authorized(topic: &str) -> String {
 
 /// `IllegalStateException` of any call after `close()` (`KafkaProducer.throwIfProducerClosed`).
 pub const PRODUCER_CLOSED: &str = "Cannot perform operation after producer has been closed";
-/// `KafkaException` of a `send()` that the closing interrupted (`RecordAccumulator.append`,
-/// `KafkaProducer.waitOnMetadata`).
-pub const CLOSED_WHILE_SENDING: &str = "Producer closed while send in progress";
-/// `KafkaException` of a thread that waited for memory (`BufferPool.allocate`).
-pub const CLOSED_WHILE_ALLOCATING: &str = "Producer closed while allocating memory";
 /// `KafkaException` of the batches left over when the time for closing has passed
 /// (`Sender.run`).
 pub const CLOSED_FORCEFULLY: &str = "Producer is closed forcefully.";
-/// `KafkaException` of pending transactional calls in the same case (`TransactionManager.close`).
-pub const TRANSACTION_CLOSED_FORCEFULLY: &str = "The producer closed forcefully";
-/// `KafkaException` of `flush()` within a callback, since 4.1 (`KafkaProducer.flush`).
-pub const FLUSH_IN_CALLBACK: &str = "KafkaProducer.flush() invocation inside a callback is not \
-     permitted because it may lead to deadlock.";
-/// `ClusterAuthorizationException` of a Produce response (`Sender.failBatch`).
-pub const IDEMPOTENT_NOT_AUTHORIZED: &str = "The producer is not authorized to do idempotent sends";
-/// `KafkaException` of the valid records in a batch with an invalid one (`Sender.failBatch`).
-pub const BATCH_HAD_INVALID_RECORDS: &str = "Failed to append record because it was part of a \
-     batch which had one more more invalid records";
-/// `IllegalArgumentException` of a record without topic (`ProducerRecord`).
-pub const TOPIC_NULL: &str = "Topic cannot be null.";
 /// How the message of a failed wait for memory begins before 3.1 (`BufferPool.allocate`).
 pub(crate) const NO_MEMORY_BEFORE_3_1: &str =
     "Failed to allocate memory within the configured max blocking time";
@@ -188,18 +171,6 @@ pub fn disconnected(node: i32) -> String {
 /// (`Sender.completeBatch`).
 pub fn disconnected_due_to_timeout(node: i32) -> String {
     format!("Disconnected from node {node} due to timeout")
-}
-
-/// `IllegalArgumentException` of a negative partition in a record (`ProducerRecord`).
-pub fn invalid_partition(partition: i64) -> String {
-    format!(
-        "Invalid partition: {partition}. Partition number should always be non-negative or null."
-    )
-}
-
-/// `IllegalArgumentException` of a negative timestamp in a record (`ProducerRecord`).
-pub fn invalid_timestamp(timestamp_ms: i64) -> String {
-    format!("Invalid timestamp: {timestamp_ms}. Timestamp should always be non-negative or null.")
 }
 
 #[cfg(test)]

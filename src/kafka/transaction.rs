@@ -54,7 +54,7 @@ impl TransactionResult {
 }
 
 /// The state of a transactional id at its coordinator (`TransactionState`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
 pub enum TransactionState {
     /// It has a producer id and no transaction.
     Empty,
@@ -72,15 +72,8 @@ pub enum TransactionState {
 
 impl TransactionState {
     /// The name, as Kafka's tools show it.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Empty => "Empty",
-            Self::Ongoing => "Ongoing",
-            Self::PrepareCommit => "PrepareCommit",
-            Self::PrepareAbort => "PrepareAbort",
-            Self::CompleteCommit => "CompleteCommit",
-            Self::CompleteAbort => "CompleteAbort",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// The decision that is being carried out, if there is one.

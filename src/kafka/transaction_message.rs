@@ -23,8 +23,6 @@ pub const TRANSACTIONS_NOT_ENABLED: &str = "Cannot use transactional methods wit
      transactions by setting the transactional.id configuration property";
 /// `IllegalStateException` of a transactional operation within a plain producer.
 pub const NOT_TRANSACTIONAL: &str = "Transactional method invoked on a non-transactional producer.";
-/// `IllegalArgumentException` of offsets without a group (`KafkaProducer`).
-pub const GROUP_METADATA_NULL: &str = "Consumer group metadata could not be null";
 /// `ProducerFencedException` of `INVALID_PRODUCER_EPOCH` before 2.7 (`Errors`).
 pub(crate) const OLD_EPOCH_BEFORE_2_7: &str = "Producer attempted an operation with an old epoch. \
      Either there is a newer producer with the same transactionalId, or the producer's \

@@ -44,8 +44,6 @@ pub struct ProducerView {
     pub connections: Vec<ConnectionView>,
     /// Producer id and epoch, once assigned.
     pub producer_id: Option<(i64, i16)>,
-    /// Topics that the client has metadata for.
-    pub topics_known: u32,
     /// Records per second that the application tries now, throttle included.
     pub rate_asked: f64,
     /// Counts since the start of the run.

@@ -60,11 +60,6 @@ impl RatioEstimate {
         Estimate::by_ratio(self.0)
     }
 
-    /// Compressed bytes divided by uncompressed bytes.
-    pub const fn ratio(self) -> f32 {
-        self.0
-    }
-
     /// Adjusts to a closed batch's ratio (`CompressionRatioEstimator.updateEstimation`).
     pub fn learn(&mut self, observed: f32) {
         if observed > self.0 {
@@ -72,12 +67,6 @@ impl RatioEstimate {
         } else if observed < self.0 {
             self.0 = (self.0 - IMPROVING_STEP).max(observed);
         }
-    }
-
-    /// Resets the ratio to that of a batch rejected as too large, and to at least 1
-    /// (`RecordAccumulator.splitAndReenqueue`).
-    pub fn start_again(&mut self, ratio_of_split: f32) {
-        self.0 = ratio_of_split.max(1.0);
     }
 }
 
@@ -96,19 +85,12 @@ mod tests {
     fn an_estimate_falls_in_small_steps_and_rises_in_large_ones() {
         let mut ratio = RatioEstimate::INITIAL;
         ratio.learn(0.2);
-        assert!((ratio.ratio() - 0.995).abs() < 1e-6);
+        assert!((ratio.0 - 0.995).abs() < 1e-6);
         ratio.learn(0.996);
-        assert!((ratio.ratio() - 1.045).abs() < 1e-6, "{ratio:?}");
+        assert!((ratio.0 - 1.045).abs() < 1e-6, "{ratio:?}");
         ratio.learn(1.5);
-        assert!((ratio.ratio() - 1.5).abs() < 1e-6);
+        assert!((ratio.0 - 1.5).abs() < 1e-6);
         ratio.learn(1.499);
-        assert!((ratio.ratio() - 1.499).abs() < 1e-6);
-    }
-
-    #[test]
-    fn a_batch_split_resets_the_ratio_estimate_to_its_initial_value() {
-        let mut ratio = RatioEstimate(0.2);
-        ratio.start_again(0.4);
-        assert_eq!(ratio, RatioEstimate::INITIAL);
+        assert!((ratio.0 - 1.499).abs() < 1e-6);
     }
 }

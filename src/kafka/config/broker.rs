@@ -113,10 +113,8 @@ fn settings(values: &Values) -> BrokerSettings {
 
 fn requests(values: &Values) -> RequestSettings {
     RequestSettings {
-        num_network_threads: values.or_zero("num.network.threads"),
         num_io_threads: values.or_zero("num.io.threads"),
         queued_max_requests: values.or_zero("queued.max.requests"),
-        socket_request_max_bytes: values.or_zero("socket.request.max.bytes"),
         request_timeout_ms: values.or_zero("request.timeout.ms"),
         connections_max_idle_ms: values.unsigned_or("connections.max.idle.ms", u64::MAX),
         quota_window_num: values.or_zero("quota.window.num"),
@@ -128,13 +126,9 @@ fn replication(values: &Values) -> ReplicationSettings {
     ReplicationSettings {
         lag_time_max_ms: values.or_zero("replica.lag.time.max.ms"),
         fetch_wait_max_ms: values.or_zero("replica.fetch.wait.max.ms"),
-        fetch_min_bytes: values.or_zero("replica.fetch.min.bytes"),
         fetch_max_bytes: values.or_zero("replica.fetch.max.bytes"),
         fetch_response_max_bytes: values.or_zero("replica.fetch.response.max.bytes"),
         fetch_backoff_ms: values.or_zero("replica.fetch.backoff.ms"),
-        num_fetchers: values.or_zero("num.replica.fetchers"),
-        high_watermark_checkpoint_interval_ms: values
-            .or_zero("replica.high.watermark.checkpoint.interval.ms"),
     }
 }
 
@@ -161,8 +155,6 @@ fn transactions(values: &Values) -> TransactionSettings {
         id_expiration_ms: values.or_zero("transactional.id.expiration.ms"),
         abort_timed_out_interval_ms: values
             .or_zero("transaction.abort.timed.out.transaction.cleanup.interval.ms"),
-        remove_expired_interval_ms: values
-            .or_zero("transaction.remove.expired.transaction.cleanup.interval.ms"),
         partition_verification: values.is_true("transaction.partition.verification.enable"),
         add_partitions_retry_backoff_ms: values.or_zero("add.partitions.to.txn.retry.backoff.ms"),
         add_partitions_retry_backoff_max_ms: values

@@ -19,8 +19,6 @@ pub struct ConfigKey {
     pub kind: ValueKind,
     /// What values are admitted.
     pub valid: Valid,
-    /// How much it matters, in Kafka's judgement.
-    pub importance: Importance,
     /// The first release line that has the key.
     pub since: Line,
     /// What it does, in one sentence.
@@ -34,7 +32,8 @@ pub struct ConfigKey {
 }
 
 /// What a value is parsed as (`ConfigDef.Type`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum ValueKind {
     /// `true` or `false`, in any case.
     Boolean,
@@ -58,18 +57,8 @@ pub enum ValueKind {
 
 impl ValueKind {
     /// The name as Kafka's documentation has it.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Boolean => "boolean",
-            Self::Short => "short",
-            Self::Int => "int",
-            Self::Long => "long",
-            Self::Double => "double",
-            Self::String => "string",
-            Self::List => "list",
-            Self::Class => "class",
-            Self::Password => "password",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 
@@ -98,28 +87,6 @@ pub enum Valid {
     DistinctItemsNotEmpty,
     /// Lists of these items.
     ItemsOf(&'static [&'static str]),
-}
-
-/// How much a key matters (`ConfigDef.Importance`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Importance {
-    /// Rarely needs tuning.
-    Low,
-    /// Sometimes needs tuning.
-    Medium,
-    /// Should be reviewed first.
-    High,
-}
-
-impl Importance {
-    /// The name as Kafka's documentation has it.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Low => "low",
-            Self::Medium => "medium",
-            Self::High => "high",
-        }
-    }
 }
 
 /// How the simulation treats a key.
@@ -158,7 +125,7 @@ pub(super) const fn key(
 }
 
 impl ConfigKey {
-    /// A modelled key of low importance that every version knows and that admits everything.
+    /// A modelled key that every version knows and that admits everything.
     pub(super) const fn new(
         name: &'static str,
         kind: ValueKind,
@@ -169,7 +136,7 @@ impl ConfigKey {
             name,
             kind,
             valid: Valid::Any,
-            importance: Importance::Low,
+
             since: (0, 0),
             help,
             modelling: Modelling::Modelled,
@@ -194,18 +161,6 @@ impl ConfigKey {
     /// The same key, admitting only these values.
     pub(super) const fn valid(mut self, valid: Valid) -> Self {
         self.valid = valid;
-        self
-    }
-
-    /// The same key, of medium importance.
-    pub(super) const fn medium(mut self) -> Self {
-        self.importance = Importance::Medium;
-        self
-    }
-
-    /// The same key, of high importance.
-    pub(super) const fn high(mut self) -> Self {
-        self.importance = Importance::High;
         self
     }
 
@@ -275,26 +230,5 @@ impl ConfigKey {
     /// The key's default in the newest version.
     pub const fn default_of_newest(&self) -> DefaultValue {
         self.default
-    }
-
-    /// A description of the valid values, for help and schemas; empty if any value is valid.
-    pub fn valid_text(&self) -> String {
-        match self.valid {
-            Valid::Any => String::new(),
-            Valid::AtLeast(min) => format!("[{min},...]"),
-            Valid::Between(min, max) => format!("[{min},...,{max}]"),
-            Valid::BetweenDoubles(min, max) => format!("[{min},...,{max}]"),
-            Valid::GzipLevel => "[1,...,9] or -1".to_owned(),
-            Valid::OneOf(texts) => format!("[{}]", texts.join(", ")),
-            Valid::OneOfIgnoringCase(texts) => {
-                format!("(case insensitive) [{}]", texts.join(", "))
-            }
-            Valid::NonEmpty => "non-empty string".to_owned(),
-            Valid::DistinctItems => "no empty items; duplicates are ignored".to_owned(),
-            Valid::DistinctItemsNotEmpty => {
-                "at least one item, none empty; duplicates are ignored".to_owned()
-            }
-            Valid::ItemsOf(items) => format!("items of [{}]", items.join(", ")),
-        }
     }
 }

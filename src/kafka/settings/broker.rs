@@ -35,14 +35,10 @@ pub struct BrokerSettings {
 /// How a broker takes and serves requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestSettings {
-    /// `num.network.threads` of a listener.
-    pub num_network_threads: u32,
     /// `num.io.threads`.
     pub num_io_threads: u32,
     /// `queued.max.requests`.
     pub queued_max_requests: u32,
-    /// `socket.request.max.bytes`.
-    pub socket_request_max_bytes: u32,
     /// `request.timeout.ms` of the broker as a client.
     pub request_timeout_ms: u64,
     /// `connections.max.idle.ms`.
@@ -60,18 +56,12 @@ pub struct ReplicationSettings {
     pub lag_time_max_ms: u64,
     /// `replica.fetch.wait.max.ms`: how long an empty fetch waits for data.
     pub fetch_wait_max_ms: u64,
-    /// `replica.fetch.min.bytes`.
-    pub fetch_min_bytes: u32,
     /// `replica.fetch.max.bytes` of one partition.
     pub fetch_max_bytes: u32,
     /// `replica.fetch.response.max.bytes`.
     pub fetch_response_max_bytes: u32,
     /// `replica.fetch.backoff.ms`.
     pub fetch_backoff_ms: u64,
-    /// `num.replica.fetchers` for each source broker.
-    pub num_fetchers: u32,
-    /// `replica.high.watermark.checkpoint.interval.ms`.
-    pub high_watermark_checkpoint_interval_ms: u64,
 }
 
 /// How the controller watches brokers and elects leaders.
@@ -111,8 +101,6 @@ pub struct TransactionSettings {
     /// `transaction.abort.timed.out.transaction.cleanup.interval.ms`: how often overdue
     /// transactions are looked for.
     pub abort_timed_out_interval_ms: u64,
-    /// `transaction.remove.expired.transaction.cleanup.interval.ms`.
-    pub remove_expired_interval_ms: u64,
     /// `transaction.partition.verification.enable` (KIP-890).
     pub partition_verification: bool,
     /// `add.partitions.to.txn.retry.backoff.ms` within the broker.
@@ -171,10 +159,8 @@ impl BrokerSettings {
 impl RequestSettings {
     const fn defaults() -> Self {
         Self {
-            num_network_threads: 3,
             num_io_threads: 8,
             queued_max_requests: 500,
-            socket_request_max_bytes: 104_857_600,
             request_timeout_ms: 30_000,
             connections_max_idle_ms: 600_000,
             quota_window_num: 11,
@@ -188,12 +174,9 @@ impl ReplicationSettings {
         Self {
             lag_time_max_ms: 30_000,
             fetch_wait_max_ms: 500,
-            fetch_min_bytes: 1,
             fetch_max_bytes: 1_048_576,
             fetch_response_max_bytes: 10_485_760,
             fetch_backoff_ms: 1000,
-            num_fetchers: 1,
-            high_watermark_checkpoint_interval_ms: 5000,
         }
     }
 }
@@ -222,7 +205,6 @@ impl TransactionSettings {
             max_timeout_ms: 900_000,
             id_expiration_ms: 604_800_000,
             abort_timed_out_interval_ms: 10_000,
-            remove_expired_interval_ms: 3_600_000,
             partition_verification: true,
             add_partitions_retry_backoff_ms: 20,
             add_partitions_retry_backoff_max_ms: 100,

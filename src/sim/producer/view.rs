@@ -51,11 +51,6 @@ impl Producer {
                 .unwrap_or_default(),
             producer_id: client
                 .and_then(|client| with_client!(client, client => client.producer_id())),
-            topics_known: match client {
-                Some(Library::Java(client)) => client.metadata.topics_known(),
-                Some(Library::Rdkafka(client)) => client.topics_known(),
-                None => 0,
-            },
             rate_asked: application.map_or(0.0, |app| app.rate_asked(now)),
             totals: self.totals(now),
         }

@@ -79,10 +79,6 @@ pub struct EventLog {
     asides: VecDeque<(SimTime, Fact)>,
     asides_seen: usize,
     seen: u64,
-    /// Facts that are no longer in `entries`.
-    forgotten: u64,
-    /// Markers dropped because [`MARKERS_MAX`] was reached.
-    unmarked: u64,
 }
 
 impl EventLog {
@@ -101,10 +97,8 @@ impl EventLog {
             last.last_at = stamped.at;
             return;
         }
-        if self.entries.len() == ENTRIES_MAX
-            && let Some(oldest) = self.entries.pop_front()
-        {
-            self.forgotten += oldest.count;
+        if self.entries.len() == ENTRIES_MAX {
+            self.entries.pop_front();
         }
         self.entries.push_back(Entry {
             first: stamped.clone(),
@@ -172,16 +166,6 @@ impl EventLog {
         self.seen
     }
 
-    /// The number of facts evicted from the log.
-    pub fn forgotten(&self) -> u64 {
-        self.forgotten
-    }
-
-    /// The number of markers dropped because [`MARKERS_MAX`] was reached.
-    pub fn unmarked(&self) -> u64 {
-        self.unmarked
-    }
-
     fn mark(&mut self, stamped: &Stamped) {
         if !needs_mark(&stamped.fact) {
             return;
@@ -194,7 +178,6 @@ impl EventLog {
             return;
         }
         if MARKERS_MAX <= self.markers.len() {
-            self.unmarked += 1;
             return;
         }
         self.markers.push(Marker {
@@ -406,6 +389,6 @@ mod tests {
             ));
         }
         assert_eq!(log.entries().len(), ENTRIES_MAX);
-        assert_eq!(log.forgotten() + ENTRIES_MAX as u64, log.seen());
+        assert!(log.seen() > ENTRIES_MAX as u64);
     }
 }

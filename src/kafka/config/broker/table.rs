@@ -17,7 +17,7 @@ const fn int_ms(name: &'static str, default: &'static str, help: &'static str) -
 
 /// A replication factor.
 const fn factor(name: &'static str, default: &'static str, help: &'static str) -> ConfigKey {
-    key(name, Short, default, help).valid(AT_LEAST_1).high()
+    key(name, Short, default, help).valid(AT_LEAST_1)
 }
 
 pub(super) const KEYS: &[ConfigKey] = &[
@@ -37,18 +37,16 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Boolean,
         "true",
         "Allow automatic topic creation.",
-    )
-    .high(),
+    ),
     key("broker.rack", String, "", "Broker rack.").null(),
     // Requests.
     count("num.network.threads", "3", "Network threads per listener.").ignored(),
-    count("num.io.threads", "8", "Request handler threads.").high(),
+    count("num.io.threads", "8", "Request handler threads."),
     count(
         "queued.max.requests",
         "500",
         "Maximum queued requests before network threads block.",
-    )
-    .high(),
+    ),
     key(
         "queued.max.request.bytes",
         Long,
@@ -165,21 +163,18 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "replica.lag.time.max.ms",
         "30000",
         "Time a follower may lag before removal from the ISR.",
-    )
-    .high(),
+    ),
     int_ms(
         "replica.fetch.wait.max.ms",
         "500",
         "Maximum time a follower fetch waits for data.",
-    )
-    .high(),
+    ),
     key(
         "replica.fetch.min.bytes",
         Int,
         "1",
         "Minimum bytes in a follower fetch response.",
     )
-    .high()
     .ignored(),
     key(
         "replica.fetch.max.bytes",
@@ -207,7 +202,6 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "1",
         "Replica fetcher threads per source broker.",
     )
-    .high()
     .ignored(),
     key(
         "replica.high.watermark.checkpoint.interval.ms",
@@ -215,7 +209,6 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "5000",
         "High watermark checkpoint interval.",
     )
-    .high()
     .ignored(),
     // Liveness and leadership.
     int_ms(
@@ -239,16 +232,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Boolean,
         "true",
         "Return leadership to preferred replicas automatically.",
-    )
-    .high(),
+    ),
     key(
         "leader.imbalance.check.interval.seconds",
         Long,
         "300",
         "Interval between leader imbalance checks.",
     )
-    .valid(AT_LEAST_1)
-    .high(),
+    .valid(AT_LEAST_1),
     long_ms(
         "unclean.leader.election.interval.ms",
         "300000",
@@ -265,14 +256,12 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "controller.quorum.election.timeout.ms",
         "1000",
         "Controller election timeout.",
-    )
-    .high(),
+    ),
     int_ms(
         "controller.quorum.fetch.timeout.ms",
         "2000",
         "Time without a quorum fetch before a controller election.",
-    )
-    .high(),
+    ),
     key(
         "metadata.max.idle.interval.ms",
         Int,
@@ -286,8 +275,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "transaction.state.log.num.partitions",
         "50",
         "Partition count of __transaction_state.",
-    )
-    .high(),
+    ),
     factor(
         "transaction.state.log.replication.factor",
         "3",
@@ -297,34 +285,29 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "transaction.state.log.min.isr",
         "2",
         "Minimum ISR size of __transaction_state.",
-    )
-    .high(),
+    ),
     count(
         "transaction.state.log.segment.bytes",
         "104857600",
         "Segment size of __transaction_state.",
     )
-    .high()
     .ignored(),
     count(
         "transaction.state.log.load.buffer.size",
         "5242880",
         "Read buffer size for loading __transaction_state.",
     )
-    .high()
     .ignored(),
     int_ms(
         "transaction.max.timeout.ms",
         "900000",
         "Maximum transaction.timeout.ms a producer may request.",
-    )
-    .high(),
+    ),
     int_ms(
         "transactional.id.expiration.ms",
         "604800000",
         "Time before an idle transactional id expires.",
-    )
-    .high(),
+    ),
     int_ms(
         "transaction.abort.timed.out.transaction.cleanup.interval.ms",
         "10000",
@@ -347,14 +330,12 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "add.partitions.to.txn.retry.backoff.ms",
         "20",
         "Initial AddPartitionsToTxn retry backoff.",
-    )
-    .high(),
+    ),
     int_ms(
         "add.partitions.to.txn.retry.backoff.max.ms",
         "100",
         "Maximum AddPartitionsToTxn retry backoff.",
-    )
-    .high(),
+    ),
     int_ms(
         "producer.id.expiration.ms",
         "86400000",
@@ -379,8 +360,7 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "offsets.topic.num.partitions",
         "50",
         "Partition count of __consumer_offsets.",
-    )
-    .high(),
+    ),
     factor(
         "offsets.topic.replication.factor",
         "3",
@@ -397,23 +377,20 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "min.insync.replicas",
         "1",
         "Minimum ISR size for acks=all writes.",
-    )
-    .high(),
+    ),
     key(
         "unclean.leader.election.enable",
         Boolean,
         "false",
         "Allow an out-of-sync replica to become leader, risking data loss.",
-    )
-    .high(),
+    ),
     key(
         "message.max.bytes",
         Int,
         "1048588",
         "Maximum record batch size in bytes.",
     )
-    .valid(AT_LEAST_0)
-    .high(),
+    .valid(AT_LEAST_0),
     key(
         "log.cleanup.policy",
         List,
@@ -426,31 +403,27 @@ pub(super) const KEYS: &[ConfigKey] = &[
         Int,
         "168",
         "Retention time in hours.",
-    )
-    .high(),
+    ),
     key(
         "log.retention.minutes",
         Int,
         "",
         "Retention time in minutes; overrides log.retention.hours.",
     )
-    .null()
-    .high(),
+    .null(),
     key(
         "log.retention.ms",
         Long,
         "",
         "Retention time in ms; overrides minutes and hours; -1 is unlimited.",
     )
-    .null()
-    .high(),
+    .null(),
     key(
         "log.retention.bytes",
         Long,
         "-1",
         "Retention size per partition; -1 is unlimited.",
-    )
-    .high(),
+    ),
     key(
         "log.segment.bytes",
         Int,
@@ -458,24 +431,21 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "Size at which a log segment rolls.",
     )
     .valid(Valid::AtLeast(1_048_576))
-    .valid_before(4, 0, Valid::AtLeast(14))
-    .high(),
+    .valid_before(4, 0, Valid::AtLeast(14)),
     key(
         "log.roll.hours",
         Int,
         "168",
         "Age in hours at which a log segment rolls.",
     )
-    .valid(AT_LEAST_1)
-    .high(),
+    .valid(AT_LEAST_1),
     key(
         "log.roll.ms",
         Long,
         "",
         "Age in ms at which a log segment rolls; overrides log.roll.hours.",
     )
-    .null()
-    .high(),
+    .null(),
     key(
         "log.message.timestamp.type",
         String,
@@ -549,16 +519,14 @@ pub(super) const KEYS: &[ConfigKey] = &[
         "Log recovery threads per data directory.",
     )
     .before(4, 0, DefaultValue::Text("1"))
-    .valid(AT_LEAST_1)
-    .high(),
+    .valid(AT_LEAST_1),
     key(
         "compression.type",
         String,
         "producer",
         "Codec of stored batches; producer keeps the original codec.",
     )
-    .valid(CODECS)
-    .high(),
+    .valid(CODECS),
     GZIP_LEVEL,
     LZ4_LEVEL,
     ZSTD_LEVEL,

@@ -38,8 +38,7 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
                 "Hot keys to spread over several partitions.",
             )
             .valid(Valid::DistinctItemsNotEmpty)
-            .required()
-            .high(),
+            .required(),
             ConfigKey::new(
                 "hot.keys.spread",
                 ValueKind::Int,
@@ -60,8 +59,7 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
                 "Keys that use the reserved partitions.",
             )
             .valid(Valid::DistinctItemsNotEmpty)
-            .required()
-            .high(),
+            .required(),
             ConfigKey::new(
                 "vip.partitions",
                 ValueKind::Int,

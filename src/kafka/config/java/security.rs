@@ -45,11 +45,10 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "SSL",
         "SASL_PLAINTEXT",
     ]))
-    .medium()
     .modelled(),
     optional("security.providers", String, "Security provider classes.").since(2, 4),
-    key("ssl.protocol", String, "TLSv1.3", "TLS protocol version.").medium(),
-    optional("ssl.provider", String, "Security provider for TLS.").medium(),
+    key("ssl.protocol", String, "TLSv1.3", "TLS protocol version."),
+    optional("ssl.provider", String, "Security provider for TLS."),
     key("ssl.cipher.suites", List, "", "Allowed TLS cipher suites.")
         .valid(Valid::DistinctItems)
         .before(4, 2, DefaultValue::Null),
@@ -59,28 +58,25 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "TLSv1.2,TLSv1.3",
         "Enabled TLS protocol versions.",
     )
-    .valid(Valid::DistinctItems)
-    .medium(),
-    key("ssl.keystore.type", String, "JKS", "Keystore format.").medium(),
-    optional("ssl.keystore.location", String, "Path to the keystore.").high(),
-    optional("ssl.keystore.password", Password, "Keystore password.").high(),
-    optional("ssl.key.password", Password, "Private key password.").high(),
-    optional("ssl.keystore.key", Password, "Private key in PEM format.").high(),
+    .valid(Valid::DistinctItems),
+    key("ssl.keystore.type", String, "JKS", "Keystore format."),
+    optional("ssl.keystore.location", String, "Path to the keystore."),
+    optional("ssl.keystore.password", Password, "Keystore password."),
+    optional("ssl.key.password", Password, "Private key password."),
+    optional("ssl.keystore.key", Password, "Private key in PEM format."),
     optional(
         "ssl.keystore.certificate.chain",
         Password,
         "Certificate chain in PEM format.",
-    )
-    .high(),
+    ),
     optional(
         "ssl.truststore.certificates",
         Password,
         "CA certificates in PEM format.",
-    )
-    .high(),
-    key("ssl.truststore.type", String, "JKS", "Truststore format.").medium(),
-    optional("ssl.truststore.location", String, "Path to the truststore.").high(),
-    optional("ssl.truststore.password", Password, "Truststore password.").high(),
+    ),
+    key("ssl.truststore.type", String, "JKS", "Truststore format."),
+    optional("ssl.truststore.location", String, "Path to the truststore."),
+    optional("ssl.truststore.password", Password, "Truststore password."),
     key(
         "ssl.keymanager.algorithm",
         String,
@@ -113,8 +109,7 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "sasl.kerberos.service.name",
         String,
         "Kerberos service name of the brokers.",
-    )
-    .medium(),
+    ),
     key(
         "sasl.kerberos.kinit.cmd",
         String,
@@ -169,22 +164,19 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "GSSAPI",
         "SASL authentication mechanism.",
     )
-    .medium()
     .modelled(),
-    optional("sasl.jaas.config", Password, "JAAS login configuration.").medium(),
+    optional("sasl.jaas.config", Password, "JAAS login configuration."),
     optional(
         "sasl.client.callback.handler.class",
         Class,
         "SASL client callback handler class.",
-    )
-    .medium(),
+    ),
     optional(
         "sasl.login.callback.handler.class",
         Class,
         "SASL login callback handler class.",
-    )
-    .medium(),
-    optional("sasl.login.class", Class, "SASL login class.").medium(),
+    ),
+    optional("sasl.login.class", Class, "SASL login class."),
     optional(
         "sasl.login.connect.timeout.ms",
         Int,
@@ -213,7 +205,6 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtRetriever",
         "JWT retriever class.",
     )
-    .medium()
     .since(4, 1),
     key(
         "sasl.oauthbearer.jwt.validator.class",
@@ -221,24 +212,19 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "org.apache.kafka.common.security.oauthbearer.DefaultJwtValidator",
         "JWT validator class.",
     )
-    .medium()
     .since(4, 1),
-    optional("sasl.oauthbearer.scope", String, "OAuth scope to request.")
-        .medium()
-        .since(4, 1),
+    optional("sasl.oauthbearer.scope", String, "OAuth scope to request.").since(4, 1),
     optional(
         "sasl.oauthbearer.client.credentials.client.id",
         String,
         "OAuth client id.",
     )
-    .medium()
     .since(4, 1),
     optional(
         "sasl.oauthbearer.client.credentials.client.secret",
         Password,
         "OAuth client secret.",
     )
-    .medium()
     .since(4, 1),
     key(
         "sasl.oauthbearer.assertion.algorithm",
@@ -247,14 +233,12 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "Assertion signing algorithm.",
     )
     .valid(Valid::OneOfIgnoringCase(&["ES256", "RS256"]))
-    .medium()
     .since(4, 1),
     optional(
         "sasl.oauthbearer.assertion.claim.aud",
         String,
         "Assertion audience (aud).",
     )
-    .medium()
     .since(4, 1),
     key(
         "sasl.oauthbearer.assertion.claim.exp.seconds",
@@ -269,7 +253,6 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         String,
         "Assertion issuer (iss).",
     )
-    .medium()
     .since(4, 1),
     key(
         "sasl.oauthbearer.assertion.claim.jti.include",
@@ -277,7 +260,6 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "false",
         "Include a unique id (jti) in assertions.",
     )
-    .medium()
     .since(4, 1),
     key(
         "sasl.oauthbearer.assertion.claim.nbf.seconds",
@@ -292,35 +274,30 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         String,
         "Assertion subject (sub).",
     )
-    .medium()
     .since(4, 1),
     optional(
         "sasl.oauthbearer.assertion.file",
         String,
         "Path to a pre-generated assertion.",
     )
-    .medium()
     .since(4, 1),
     optional(
         "sasl.oauthbearer.assertion.private.key.file",
         String,
         "Path to the assertion signing key.",
     )
-    .medium()
     .since(4, 1),
     optional(
         "sasl.oauthbearer.assertion.private.key.passphrase",
         Password,
         "Passphrase of the assertion signing key.",
     )
-    .medium()
     .since(4, 1),
     optional(
         "sasl.oauthbearer.assertion.template.file",
         String,
         "Path to the assertion template.",
     )
-    .medium()
     .since(4, 1),
     oauth(
         "sasl.oauthbearer.scope.claim.name",
@@ -340,16 +317,14 @@ pub(in super::super) const SECURITY: &[ConfigKey] = &[
         "",
         "OAuth token endpoint URL.",
     )
-    .null()
-    .medium(),
+    .null(),
     oauth(
         "sasl.oauthbearer.jwks.endpoint.url",
         String,
         "",
         "JWKS endpoint URL.",
     )
-    .null()
-    .medium(),
+    .null(),
     oauth(
         "sasl.oauthbearer.jwks.endpoint.refresh.ms",
         Long,

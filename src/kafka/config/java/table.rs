@@ -25,7 +25,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
     )
     .valid(Valid::DistinctItemsNotEmpty)
     .required()
-    .high()
     .checked(),
     key(
         "client.dns.lookup",
@@ -37,7 +36,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "use_all_dns_ips",
         "resolve_canonical_bootstrap_servers_only",
     ]))
-    .medium()
     .ignored(),
     key(
         "buffer.memory",
@@ -45,16 +43,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "33554432",
         "Total bytes for queued and in-flight batches.",
     )
-    .valid(AT_LEAST_0)
-    .high(),
+    .valid(AT_LEAST_0),
     key(
         "retries",
         Int,
         "2147483647",
         "Maximum retries after a retriable error.",
     )
-    .valid(Valid::Between(0, 2_147_483_647))
-    .high(),
+    .valid(Valid::Between(0, 2_147_483_647)),
     key(
         "acks",
         String,
@@ -69,8 +65,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "none",
         "Batch compression codec.",
     )
-    .valid(Valid::OneOf(&["none", "gzip", "snappy", "lz4", "zstd"]))
-    .high(),
+    .valid(Valid::OneOf(&["none", "gzip", "snappy", "lz4", "zstd"])),
     key(
         "compression.gzip.level",
         Int,
@@ -78,7 +73,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Compression level for gzip; -1 uses its default.",
     )
     .valid(Valid::GzipLevel)
-    .medium()
     .since(3, 8),
     key(
         "compression.lz4.level",
@@ -87,7 +81,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Compression level for LZ4.",
     )
     .valid(Valid::Between(1, 17))
-    .medium()
     .since(3, 8),
     key(
         "compression.zstd.level",
@@ -96,7 +89,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Compression level for Zstandard.",
     )
     .valid(Valid::Between(-131_072, 22))
-    .medium()
     .since(3, 8),
     key(
         "batch.size",
@@ -104,8 +96,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "16384",
         "Bytes allocated per batch, and its usual size limit.",
     )
-    .valid(AT_LEAST_0)
-    .medium(),
+    .valid(AT_LEAST_0),
     key(
         "partitioner.adaptive.partitioning.enable",
         Boolean,
@@ -125,14 +116,12 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "false",
         "Ignore keys when choosing a partition.",
     )
-    .medium()
     .since(3, 3),
     long_ms(
         "linger.ms",
         "5",
         "Time to wait for more records before sending a batch.",
     )
-    .medium()
     .before(4, 0, DefaultValue::Text("0")),
     key(
         "delivery.timeout.ms",
@@ -140,23 +129,20 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "120000",
         "Delivery timeout from batch creation, including retries.",
     )
-    .valid(AT_LEAST_0)
-    .medium(),
+    .valid(AT_LEAST_0),
     key(
         "client.id",
         String,
         "",
         "Client id for logs, metrics and quotas.",
-    )
-    .medium(),
+    ),
     key(
         "send.buffer.bytes",
         Int,
         "131072",
         "Socket send buffer size; -1 uses the OS default.",
     )
-    .valid(Valid::AtLeast(-1))
-    .medium(),
+    .valid(Valid::AtLeast(-1)),
     key(
         "receive.buffer.bytes",
         Int,
@@ -164,7 +150,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Socket receive buffer size; -1 uses the OS default.",
     )
     .valid(Valid::AtLeast(-1))
-    .medium()
     .ignored(),
     key(
         "max.request.size",
@@ -172,8 +157,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "1048576",
         "Maximum request and record size in bytes.",
     )
-    .valid(AT_LEAST_0)
-    .medium(),
+    .valid(AT_LEAST_0),
     long_ms("reconnect.backoff.ms", "50", "Initial reconnect backoff."),
     long_ms(
         "reconnect.backoff.max.ms",
@@ -194,16 +178,14 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "max.block.ms",
         "60000",
         "Maximum time send() and transactional calls may block.",
-    )
-    .medium(),
+    ),
     key(
         "request.timeout.ms",
         Int,
         "30000",
         "Time to wait for a response before disconnecting.",
     )
-    .valid(AT_LEAST_0)
-    .medium(),
+    .valid(AT_LEAST_0),
     long_ms(
         "metadata.max.age.ms",
         "300000",
@@ -259,7 +241,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Key serializer class.",
     )
     .required()
-    .high()
     .checked(),
     key(
         "value.serializer",
@@ -268,7 +249,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Value serializer class.",
     )
     .required()
-    .high()
     .checked(),
     key(
         "socket.connection.setup.timeout.ms",
@@ -276,7 +256,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "10000",
         "Initial connection setup timeout.",
     )
-    .medium()
     .since(2, 7),
     key(
         "socket.connection.setup.timeout.max.ms",
@@ -284,7 +263,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "30000",
         "Maximum connection setup timeout.",
     )
-    .medium()
     .since(2, 7)
     .before(2, 8, DefaultValue::Text("127000")),
     key(
@@ -292,8 +270,7 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         Long,
         "540000",
         "Idle connection timeout.",
-    )
-    .medium(),
+    ),
     key(
         "partitioner.class",
         Class,
@@ -301,7 +278,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Partitioner class; by default keys are hashed and null keys are sticky.",
     )
     .null()
-    .medium()
     .before(3, 3, DefaultValue::Text(DEFAULT_PARTITIONER)),
     key("interceptor.classes", List, "", "Interceptor classes.")
         .valid(Valid::DistinctItems)
@@ -311,7 +287,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "0",
         "DNS resolution timeout for bootstrap servers.",
     )
-    .high()
     .since(4, 4)
     .ignored(),
     key(
@@ -337,7 +312,6 @@ pub(super) const DELIVERY: &[ConfigKey] = &[
         "Batch memory allocation strategy (internal).",
     )
     .valid(Valid::OneOfIgnoringCase(&["FULL", "INCREMENTAL"]))
-    .medium()
     .since(4, 4)
     .ignored(),
 ];

@@ -174,18 +174,6 @@ impl Property {
         self
     }
 
-    /// The same, of medium importance.
-    pub(super) const fn medium(mut self) -> Self {
-        self.key = self.key.medium();
-        self
-    }
-
-    /// The same, of high importance.
-    pub(super) const fn high(mut self) -> Self {
-        self.key = self.key.high();
-        self
-    }
-
     /// The same, checked but without effect.
     pub(super) const fn checked(mut self) -> Self {
         self.key = self.key.checked();

@@ -13,7 +13,7 @@ pub(in crate::kafka::config) const fn key(
     default: &'static str,
     help: &'static str,
 ) -> ConfigKey {
-    ConfigKey::new(name, kind, default, help).medium()
+    ConfigKey::new(name, kind, default, help)
 }
 
 /// Milliseconds as a 64-bit number, from 0.

@@ -56,7 +56,6 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "metadata.broker.list",
         "Bootstrap brokers, as host or host:port.",
     )
-    .high()
     .checked()
     .alias(&["bootstrap.servers"]),
     Property::integer(
@@ -64,8 +63,7 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (1000, 1_000_000_000),
         "1000000",
         "Maximum message size; also limits batch size.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "message.copy.max.bytes",
         (0, 1_000_000_000),
@@ -79,7 +77,6 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "100000000",
         "Maximum response size.",
     )
-    .medium()
     .ignored(),
     Property::integer(
         "max.in.flight.requests.per.connection",
@@ -139,9 +136,7 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "Time to wait for an unknown topic to appear in metadata.",
     ),
     Property::optional("topic.blacklist", "Topic patterns to ignore in metadata.").ignored(),
-    Property::words("debug", DEBUG_CONTEXTS, "Debug contexts to log.")
-        .medium()
-        .ignored(),
+    Property::words("debug", DEBUG_CONTEXTS, "Debug contexts to log.").ignored(),
     Property::integer(
         "socket.timeout.ms",
         (10, 300_000),
@@ -195,15 +190,13 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (1000, 2_147_483_647),
         "30000",
         "Connection setup timeout.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "connections.max.idle.ms",
         (0, 2_147_483_647),
         "0",
         "Idle connection timeout; 0 disables it.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "reconnect.backoff.jitter.ms",
         (0, 3_600_000),
@@ -216,22 +209,19 @@ pub(in super::super) const CLIENT: &[Property] = &[
         (0, 3_600_000),
         "100",
         "Initial reconnect backoff.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "reconnect.backoff.max.ms",
         (0, 3_600_000),
         "10000",
         "Maximum reconnect backoff.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "statistics.interval.ms",
         (0, 86_400_000),
         "0",
         "Statistics interval; 0 disables statistics.",
-    )
-    .high(),
+    ),
     Property::integer(
         "enabled_events",
         (0, 2_147_483_647),
@@ -261,9 +251,7 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "Signal used to stop client threads quickly.",
     )
     .ignored(),
-    Property::flag("api.version.request", "true", "Send ApiVersions requests.")
-        .high()
-        .deprecated(),
+    Property::flag("api.version.request", "true", "Send ApiVersions requests.").deprecated(),
     Property::integer(
         "api.version.request.timeout.ms",
         (1, 300_000),
@@ -276,14 +264,12 @@ pub(in super::super) const CLIENT: &[Property] = &[
         "0",
         "Time to use the fallback version after ApiVersions fails.",
     )
-    .medium()
     .deprecated(),
     Property::text(
         "broker.version.fallback",
         "0.10.0",
         "Broker version assumed when ApiVersions fails.",
     )
-    .medium()
     .deprecated(),
     Property::flag(
         "allow.auto.create.topics",

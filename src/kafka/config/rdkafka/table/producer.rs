@@ -22,23 +22,20 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "transactional.id",
         "Identifies a transactional producer across restarts.",
     )
-    .producer()
-    .high(),
+    .producer(),
     Property::integer(
         "transaction.timeout.ms",
         (1000, 2_147_483_647),
         "60000",
         "Time before the coordinator aborts an open transaction.",
     )
-    .producer()
-    .medium(),
+    .producer(),
     Property::flag(
         "enable.idempotence",
         "false",
         "Prevent duplicates and reordering on retry.",
     )
-    .producer()
-    .high(),
+    .producer(),
     Property::flag(
         "enable.gapless.guarantee",
         "false",
@@ -52,16 +49,14 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "100000",
         "Maximum queued messages; 0 is unlimited.",
     )
-    .producer()
-    .high(),
+    .producer(),
     Property::integer(
         "queue.buffering.max.kbytes",
         (1, 2_147_483_647),
         "1048576",
         "Maximum kilobytes of queued values.",
     )
-    .producer()
-    .high(),
+    .producer(),
     Property::float(
         "queue.buffering.max.ms",
         (0.0, 900_000.0),
@@ -69,7 +64,6 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "Time to wait for more records before sending a batch.",
     )
     .producer()
-    .high()
     .alias(&["linger.ms"]),
     Property::integer(
         "message.send.max.retries",
@@ -78,22 +72,19 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "Maximum retries after a retriable error.",
     )
     .producer()
-    .high()
     .alias(&["retries"]),
     Property::integer(
         "retry.backoff.ms",
         (1, 300_000),
         "100",
         "Initial retry backoff.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "retry.backoff.max.ms",
         (1, 300_000),
         "1000",
         "Maximum retry backoff.",
-    )
-    .medium(),
+    ),
     Property::integer(
         "queue.buffering.backpressure.threshold",
         (1, 1_000_000),
@@ -108,7 +99,6 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "Batch compression codec.",
     )
     .producer()
-    .medium()
     .alias(&["compression.type"]),
     Property::integer(
         "batch.num.messages",
@@ -116,16 +106,14 @@ pub(in super::super) const PRODUCER: &[Property] = &[
         "10000",
         "Maximum messages per batch.",
     )
-    .producer()
-    .medium(),
+    .producer(),
     Property::integer(
         "batch.size",
         (1, 2_147_483_647),
         "1000000",
         "Maximum batch size in bytes.",
     )
-    .producer()
-    .medium(),
+    .producer(),
     Property::flag(
         "delivery.report.only.error",
         "false",
@@ -167,7 +155,6 @@ pub(in super::super) const TOPIC: &[Property] = &[
     )
     .producer()
     .topic()
-    .high()
     .alias(&["acks"]),
     Property::integer(
         "request.timeout.ms",
@@ -176,8 +163,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "Time the leader waits for replica acknowledgements.",
     )
     .producer()
-    .topic()
-    .medium(),
+    .topic(),
     Property::integer(
         "message.timeout.ms",
         (0, 2_147_483_647),
@@ -186,7 +172,6 @@ pub(in super::super) const TOPIC: &[Property] = &[
     )
     .producer()
     .topic()
-    .high()
     .alias(&["delivery.timeout.ms"]),
     Property::word(
         "queuing.strategy",
@@ -209,7 +194,6 @@ pub(in super::super) const TOPIC: &[Property] = &[
     )
     .producer()
     .topic()
-    .high()
     .valid(Valid::OneOf(&PARTITIONERS)),
     Property::integer(
         "compression.level",
@@ -218,8 +202,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "Compression level; -1 uses the codec's default.",
     )
     .producer()
-    .topic()
-    .medium(),
+    .topic(),
     Property::flag(
         "auto.commit.enable",
         "true",
@@ -243,8 +226,7 @@ pub(in super::super) const TOPIC: &[Property] = &[
         "Start position when there is no valid committed offset.",
     )
     .consumer()
-    .topic()
-    .high(),
+    .topic(),
     Property::text(
         "offset.store.path",
         ".",

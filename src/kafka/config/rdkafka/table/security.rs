@@ -4,7 +4,7 @@ use super::super::super::definition::Valid;
 use super::super::property::Property;
 
 pub(in super::super) const SECURITY: &[Property] = &[
-Property::word("security.protocol", &["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"], "plaintext", "Security protocol for broker connections.").high(),
+Property::word("security.protocol", &["plaintext", "ssl", "sasl_plaintext", "sasl_ssl"], "plaintext", "Security protocol for broker connections."),
 Property::optional("ssl.cipher.suites", "Allowed TLS cipher suites.").ignored(),
 Property::optional("ssl.curves.list", "Allowed TLS curves.").ignored(),
 Property::optional("ssl.sigalgs.list", "Allowed TLS signature algorithms.").ignored(),
@@ -26,14 +26,14 @@ Property::optional("ssl.engine.location", "Path to the OpenSSL engine library.")
 Property::text("ssl.engine.id", "dynamic", "OpenSSL engine id.").ignored(),
 Property::flag("enable.ssl.certificate.verification", "true", "Verify the broker's certificate.").ignored(),
 Property::word("ssl.endpoint.identification.algorithm", &["none", "https"], "https", "Broker hostname verification algorithm.").ignored(),
-Property::text("sasl.mechanisms", "GSSAPI", "SASL authentication mechanism.").high().valid(Valid::NonEmpty).alias(&["sasl.mechanism"]),
+Property::text("sasl.mechanisms", "GSSAPI", "SASL authentication mechanism.").valid(Valid::NonEmpty).alias(&["sasl.mechanism"]),
 Property::text("sasl.kerberos.service.name", "kafka", "Kerberos service name of the brokers.").ignored(),
 Property::text("sasl.kerberos.principal", "kafkaclient", "Kerberos principal of the client.").ignored(),
 Property::text("sasl.kerberos.kinit.cmd", "kinit -R -t \"%{sasl.kerberos.keytab}\" -k %{sasl.kerberos.principal} || kinit -t \"%{sasl.kerberos.keytab}\" -k %{sasl.kerberos.principal}", "Kerberos kinit command.").ignored(),
 Property::optional("sasl.kerberos.keytab", "Path to the Kerberos keytab.").ignored(),
 Property::integer("sasl.kerberos.min.time.before.relogin", (0, 86_400_000), "60000", "Minimum time between Kerberos ticket renewals.").ignored(),
-Property::optional("sasl.username", "SASL username.").high().ignored(),
-Property::secret("sasl.password", "SASL password.").high().ignored(),
+Property::optional("sasl.username", "SASL username.").ignored(),
+Property::secret("sasl.password", "SASL password.").ignored(),
 Property::optional("sasl.oauthbearer.config", "SASL/OAUTHBEARER configuration.").ignored(),
 Property::flag("enable.sasl.oauthbearer.unsecure.jwt", "false", "Enable unsecured JWTs.").ignored(),
 Property::word("sasl.oauthbearer.method", &["default", "oidc"], "default", "OAuth login method.").ignored(),

@@ -13,7 +13,8 @@ use crate::sim::producer::java::errors::is_fatal;
 use crate::sim::producer::java::transaction::{EpochBump, TransactionManager};
 
 /// `TransactionManager.State`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "SCREAMING_SNAKE_CASE")]
 pub enum State {
     /// `initTransactions()` was not called.
     Uninitialized,
@@ -35,17 +36,8 @@ pub enum State {
 
 impl State {
     /// The name in messages.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Uninitialized => "UNINITIALIZED",
-            Self::Initializing => "INITIALIZING",
-            Self::Ready => "READY",
-            Self::InTransaction => "IN_TRANSACTION",
-            Self::CommittingTransaction => "COMMITTING_TRANSACTION",
-            Self::AbortingTransaction => "ABORTING_TRANSACTION",
-            Self::AbortableError => "ABORTABLE_ERROR",
-            Self::FatalError => "FATAL_ERROR",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// Whether it may follow another one (`isTransitionValid`).

@@ -16,11 +16,12 @@ use crate::sim::producer::rdkafka::{Rdkafka, Wakeup, exception_for};
 use crate::sim::runtime::context::Context;
 
 /// `rd_kafka_txn_state_t`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 pub enum State {
     /// `init_transactions()` was not called.
     Init,
     /// The client is requesting its producer id.
+    #[strum(serialize = "WaitPID")]
     WaitPid,
     /// The id is assigned, but the call has not yet returned that result.
     ReadyNotAcked,
@@ -48,22 +49,8 @@ pub enum State {
 
 impl State {
     /// The name, as in statistics and messages (`rd_kafka_txn_state2str`).
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Init => "Init",
-            Self::WaitPid => "WaitPID",
-            Self::ReadyNotAcked => "ReadyNotAcked",
-            Self::Ready => "Ready",
-            Self::InTransaction => "InTransaction",
-            Self::BeginCommit => "BeginCommit",
-            Self::CommittingTransaction => "CommittingTransaction",
-            Self::CommitNotAcked => "CommitNotAcked",
-            Self::BeginAbort => "BeginAbort",
-            Self::AbortingTransaction => "AbortingTransaction",
-            Self::AbortedNotAcked => "AbortedNotAcked",
-            Self::AbortableError => "AbortableError",
-            Self::FatalError => "FatalError",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// Whether `produce()` takes messages in it (`txn_may_enq`).
