@@ -8,8 +8,7 @@
 use super::hash::{murmur2, to_positive};
 
 /// A value of librdkafka's `partitioner`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
-#[strum(serialize_all = "snake_case")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RdkafkaPartitioner {
     /// `random`.
     Random,
@@ -60,8 +59,16 @@ impl RdkafkaPartitioner {
     ];
 
     /// The configuration value.
-    pub fn name(self) -> &'static str {
-        self.into()
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Random => "random",
+            Self::Consistent => "consistent",
+            Self::ConsistentRandom => "consistent_random",
+            Self::Murmur2 => "murmur2",
+            Self::Murmur2Random => "murmur2_random",
+            Self::Fnv1a => "fnv1a",
+            Self::Fnv1aRandom => "fnv1a_random",
+        }
     }
 
     /// The partitioner with this name, case-sensitive as the client compares.

@@ -19,9 +19,9 @@ use crate::kafka::transport::BrokerTransport;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::scenario::{Overrides, Source};
+use crate::session::Session;
 use crate::session::faults::{self, Fault, Remainder};
 use crate::session::until::Stride;
-use crate::session::{Memory, Session};
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::time::{SimSpan, SimTime};
 

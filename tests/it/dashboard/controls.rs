@@ -332,7 +332,8 @@ fn an_edited_file_is_not_mistaken_for_the_effect_of_a_what_if() {
     std::fs::write(&path, "extends = 'full-buffer'\nscenario.seed = 8").unwrap();
     stage
         .command("what-if linger.ms=50")
-        .shows("no longer give this run");
+        .shows("what if linger.ms=50")
+        .shows("seed 7");
 }
 
 #[test]
