@@ -70,7 +70,7 @@ fn keys(criterion: &mut Criterion) {
     for (name, grow) in [("pass", None), ("pass-and-grow", Some("--grow=18"))] {
         let line = Line::parse_from(words.into_iter().chain(grow));
         group.bench_function(name, |bench| {
-            bench.iter(|| line.keys.run().expect("a report"))
+            bench.iter(|| line.keys.run().expect("a report"));
         });
     }
     group.finish();

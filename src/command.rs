@@ -14,34 +14,39 @@ pub(crate) mod logs;
 pub(crate) mod mentions;
 mod names;
 mod parse;
-pub mod pipe;
+pub(crate) mod pipe;
 mod problem;
 pub(crate) mod prompt;
 mod reference;
 pub(crate) mod render;
 mod reply;
 pub(crate) mod roles;
+#[doc(hidden)]
 pub mod screen;
 mod setting;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tools;
-pub mod units;
+pub(crate) mod units;
 mod verbs;
-pub mod words;
+pub(crate) mod words;
 
-pub use complete::{COMPLETIONS_MAX, Completion, complete};
+#[doc(hidden)]
+pub use complete::complete;
+pub(crate) use complete::{COMPLETIONS_MAX, Completion};
 pub(crate) use deferred::parse_served_operation;
 pub(crate) use deploy::{hosts, parse_deploy, producer_keys};
-pub use names::Names;
+pub(crate) use names::Names;
+#[doc(hidden)]
 pub use parse::parse_operation;
 pub(crate) use parse::{Bootstrap, Parsed, parse_invocation, parse_line};
 pub use problem::Problem;
 pub(crate) use problem::{Kind, Missing, Resembles};
-pub use reference::reference;
+pub(crate) use reference::reference;
 pub(crate) use reference::{is_simulator_only, operator_reference};
-pub use render::render;
+pub(crate) use render::render;
 pub(crate) use reply::Reply;
 pub(crate) use setting::{ClientVersion, expand_set, join};
-pub use tools::configs::output::completed;
+pub(crate) use tools::configs::output::completed;
+#[doc(hidden)]
 pub use tools::render_operation;

@@ -24,7 +24,7 @@
 pub(crate) mod comparison;
 pub mod diagnosis;
 mod finish;
-pub mod measurement;
+pub(crate) mod measurement;
 pub mod observation;
 mod queries;
 mod readings;
@@ -187,7 +187,7 @@ impl Insight {
 
     /// Adopts the configuration after commands added producers or topics. The new producers'
     /// metrics are sampled from `start` on.
-    pub fn follow_config(&mut self, simulation: &Simulation, start: SimTime) {
+    pub(crate) fn follow_config(&mut self, simulation: &Simulation, start: SimTime) {
         let known = self.config.producers.len();
         self.config = Arc::clone(simulation.shared_config());
         for (producer, config) in (0..)

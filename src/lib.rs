@@ -37,7 +37,6 @@
 pub mod app;
 #[doc(hidden)]
 pub mod cli;
-#[doc(hidden)]
 pub mod command;
 mod compact;
 mod experiment;

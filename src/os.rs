@@ -6,11 +6,12 @@ mod exit;
 pub mod home;
 pub(crate) mod input;
 pub(crate) mod interrupt;
-pub mod output;
+pub(crate) mod output;
 pub(crate) mod progress;
 pub(crate) mod task;
 
-pub use console::{Paint, paint_for, print_error};
-pub use destination::protect_inputs;
+pub use console::Paint;
+pub(crate) use console::{paint_for, print_error};
+pub(crate) use destination::protect_inputs;
 pub(crate) use destination::{check_extension, open_output};
-pub use exit::Exit;
+pub(crate) use exit::Exit;

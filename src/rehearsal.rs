@@ -19,12 +19,12 @@ pub(crate) mod grade;
 pub(crate) mod handover;
 pub(crate) mod inspection;
 pub(crate) mod log;
-pub mod narration;
+pub(crate) mod narration;
 pub(crate) mod operator;
 mod page;
 pub mod playbook;
 pub(crate) mod result_note;
-pub mod score;
+pub(crate) mod score;
 pub mod script;
 mod steps;
 pub(crate) mod subject;
@@ -58,7 +58,7 @@ use watch::Watch;
 pub use operator::Mode;
 
 /// The most pages that are recorded.
-pub const PAGES_MAX: usize = 1_000;
+pub(crate) const PAGES_MAX: usize = 1_000;
 
 /// The state of an alert, modelled on Prometheus.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -110,11 +110,11 @@ pub struct Page {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StepState {
     /// When the step was opened and shown to the operator.
-    pub opened: Option<SimTime>,
+    pub(crate) opened: Option<SimTime>,
     /// When its requirement was met; equal to `opened` if it has none.
     pub done: Option<SimTime>,
     /// When its time limit expired.
-    pub missed: Option<SimTime>,
+    pub(crate) missed: Option<SimTime>,
 }
 
 /// The result of a rehearsal so far.
@@ -161,7 +161,7 @@ pub enum Loss {
 
 /// The progress of one victory goal.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct GoalState {
+pub(crate) struct GoalState {
     /// When its condition began to hold; `None` if it does not hold now.
     pub since: Option<SimTime>,
     /// Whether it has held for long enough, now or for the win.
@@ -261,7 +261,7 @@ impl Rehearsal {
     // === Updates ===
 
     /// Updates the configuration after commands have added producers or topics.
-    pub fn follow_config(&mut self, config: &Arc<Config>) {
+    pub(crate) fn follow_config(&mut self, config: &Arc<Config>) {
         self.config = Arc::clone(config);
     }
 
@@ -431,7 +431,7 @@ impl Rehearsal {
     }
 
     /// The progress of the goal at this index in the playbook.
-    pub fn goal(&self, index: usize) -> Option<GoalState> {
+    pub(crate) fn goal(&self, index: usize) -> Option<GoalState> {
         let watch = self.goals.get(index)?;
         let goal = self.playbook.victory.get(index)?;
         Some(GoalState {
@@ -448,13 +448,13 @@ impl Rehearsal {
     }
 
     /// The time by which the goals must be met: the deadline, or the end of the run if earlier.
-    pub fn deadline(&self) -> SimTime {
+    pub(crate) fn deadline(&self) -> SimTime {
         let end = SimTime::ZERO + self.config.duration;
         self.playbook.deadline.unwrap_or(end).min(end)
     }
 
     /// The time left to meet a step's requirement; `None` unless it is open and has a limit.
-    pub fn time_left(&self, index: usize) -> Option<SimSpan> {
+    pub(crate) fn time_left(&self, index: usize) -> Option<SimSpan> {
         let state = self.step(index);
         let opened = state.opened?;
         let before = self.playbook.steps.get(index)?.before?;

@@ -8,8 +8,7 @@
 pub(crate) mod challenge;
 mod changes;
 pub(crate) mod check;
-#[doc(hidden)]
-pub mod continued;
+pub(crate) mod continued;
 mod derive;
 pub(crate) mod document;
 mod extend;
@@ -19,6 +18,7 @@ mod instant;
 mod key_hints;
 mod key_tracking;
 pub(crate) mod lesson;
+#[doc(hidden)]
 pub mod library;
 mod lower;
 pub(crate) mod merged;
@@ -31,8 +31,7 @@ pub(crate) mod relocate;
 mod render;
 mod schema;
 pub(crate) mod secrets;
-#[doc(hidden)]
-pub mod select;
+pub(crate) mod select;
 pub(crate) mod served;
 mod set;
 mod shape;
@@ -45,8 +44,7 @@ mod timing;
 pub(crate) mod transplant;
 mod tree;
 mod vary;
-#[doc(hidden)]
-pub mod view;
+pub(crate) mod view;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -65,18 +63,17 @@ use crate::sim::config::{Config, DURATION_MAX};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
-pub use check::{Checked, Verdict, check};
+pub(crate) use check::{Verdict, check};
 pub(crate) use derive::focus_override;
-pub use extend::EXTENDS_DEPTH_MAX;
 pub(crate) use fields::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
 pub(crate) use lower::prometheus::BUILTIN as BUILTIN_RULES;
-pub use lower::{LOAD_ENTRIES_MAX, SAMPLE_MIN};
-pub use problem::{PROBLEMS_MAX, Paint, Position, Problem, Problems};
+pub use problem::{Paint, Position, Problem, Problems};
+#[doc(hidden)]
 pub use reference::reference;
-pub use schema::schema;
+pub(crate) use schema::schema;
 pub(crate) use set::set_value;
-pub use sources::{FILE_BYTES_MAX, Source};
+pub use sources::Source;
 pub(crate) use tree::quoted;
 
 use challenge::Challenge;
@@ -308,21 +305,25 @@ impl Scenario {
     }
 
     /// The question up to its `?`, without the short answer that follows.
+    #[doc(hidden)]
     pub fn asks(&self) -> &str {
         self.question.split_inclusive('?').next().unwrap_or("")
     }
 
     /// Whether this is a blind rehearsal, whose root cause is hidden until the debrief.
+    #[doc(hidden)]
     pub fn is_blind(&self) -> bool {
         self.playbook.secrecy == Secrecy::Blind
     }
 
     /// Whether the scenario has alerts, playbook steps, goals or a `[rehearsal]` table.
+    #[doc(hidden)]
     pub fn is_rehearsal(&self) -> bool {
         self.playbook.purpose == Purpose::Rehearsal
     }
 
     /// The names that commands use in this scenario.
+    #[doc(hidden)]
     pub fn names(&self) -> Names {
         Names::of(&self.config)
     }

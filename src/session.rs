@@ -77,8 +77,8 @@ use known::Known;
 use snapshot::Snapshots;
 use spec::RunSpec;
 
-pub use save::SaveError;
 pub(crate) use script::Trials;
+#[doc(hidden)]
 pub use snapshot::BYTES_MAX as SNAPSHOT_BYTES_MAX;
 
 /// From this many producers, the engine's output is drained every `FLEET_DRAIN`.
@@ -206,11 +206,13 @@ impl Session {
     }
 
     /// The engine.
+    #[doc(hidden)]
     pub fn simulation(&self) -> &Simulation {
         &self.simulation
     }
 
     /// The analysis of the run so far: metrics, ledger, warnings and diagnoses.
+    #[doc(hidden)]
     pub fn insight(&self) -> &Insight {
         &self.insight
     }
@@ -235,17 +237,20 @@ impl Session {
     }
 
     /// The furthest time that the run has reached. After a rewind, it is later than `now`.
+    #[doc(hidden)]
     pub fn furthest(&self) -> SimTime {
         self.known.furthest
     }
 
     /// Whether the run has been rewound to before its furthest time. It repeats itself up to that
     /// time, unless a new command is given.
+    #[doc(hidden)]
     pub fn is_past(&self) -> bool {
         self.now() < self.known.furthest
     }
 
     /// The markers of notable events, up to the furthest time reached.
+    #[doc(hidden)]
     pub fn marks(&self) -> &[Marker] {
         let marks = self.insight.log().markers();
         if self.is_past() && marks.len() < self.known.marks.len() {
@@ -256,6 +261,7 @@ impl Session {
     }
 
     /// The time of the next event or journal command, or else the end of the run.
+    #[doc(hidden)]
     pub fn next_at(&self) -> SimTime {
         let end = self.end();
         let event = self.simulation.next_at().unwrap_or(end);
@@ -264,6 +270,7 @@ impl Session {
     }
 
     /// The names of brokers, topics and clients that commands can refer to.
+    #[doc(hidden)]
     pub fn names(&self) -> &Names {
         &self.names
     }
@@ -346,6 +353,7 @@ impl Session {
     }
 
     /// Advances to the next event or journal command.
+    #[doc(hidden)]
     pub fn step(&mut self) -> Advance {
         self.advance_to(self.next_at(), u64::MAX)
     }
@@ -470,6 +478,7 @@ impl Session {
     }
 
     /// Starts sampling `metric`, unless it is sampled already. This does not affect the simulation.
+    #[doc(hidden)]
     pub fn track(&mut self, metric: Metric) -> Result<sampler::SeriesId, TooManySeries> {
         let id = self.insight.track(metric, self.next_sample)?;
         if !self.tracked.contains(&metric) {

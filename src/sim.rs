@@ -24,27 +24,24 @@ pub(crate) mod external;
 pub mod fact;
 #[doc(hidden)]
 pub mod ids;
-#[doc(hidden)]
-pub mod log;
+pub(crate) mod log;
 mod producer;
 mod protocol;
 mod runtime;
-#[doc(hidden)]
-pub mod simulation;
+pub(crate) mod simulation;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod time;
-#[doc(hidden)]
-pub mod trace;
-#[doc(hidden)]
-pub mod tracking;
+pub(crate) mod trace;
+pub(crate) mod tracking;
 #[doc(hidden)]
 pub mod view;
-#[doc(hidden)]
-pub mod workload;
+pub(crate) mod workload;
 
 pub(crate) use producer::long_queue::LongQueue;
 pub(crate) use runtime::cache;
-pub use runtime::output::Cuts;
+pub(crate) use runtime::output::Cuts;
 pub(crate) use runtime::sparse::Sparse;
-pub use simulation::{Advance, Progress, Simulation};
+#[doc(hidden)]
+pub use simulation::Simulation;
+pub use simulation::{Advance, Progress};

@@ -3,6 +3,6 @@
 pub(crate) mod columns;
 pub mod number;
 pub(crate) mod pattern;
-pub mod strings;
+pub(crate) mod strings;
 pub(crate) mod wrap;
 pub(crate) mod yaml;

@@ -25,6 +25,7 @@ pub mod style;
 mod widget;
 
 pub(crate) use frontend::launch::Launch;
-pub use frontend::launch::{Exit, Outcome, Start};
+pub use frontend::launch::Start;
+pub(crate) use frontend::launch::{Exit, Outcome};
 pub use run::{Patience, Run};
-pub use state::checklist::Checklist;
+pub(crate) use state::checklist::Checklist;

@@ -15,7 +15,7 @@ use crate::rehearsal::debrief::Debrief;
 use crate::text::strings::{append, escaped};
 
 /// The maximum number of stored attempts; the oldest are dropped first.
-pub const ATTEMPTS_MAX: usize = 500;
+pub(crate) const ATTEMPTS_MAX: usize = 500;
 
 /// The result of one rehearsal.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -29,9 +29,9 @@ pub struct Attempt {
     /// The score in points.
     pub score: u32,
     /// Seconds from the first page to the first inspection.
-    pub detect_after: Option<f64>,
+    pub(crate) detect_after: Option<f64>,
     /// Seconds from the first page to the mitigation.
-    pub mitigate_after: Option<f64>,
+    pub(crate) mitigate_after: Option<f64>,
     /// The name of the twist, if it was a game.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub twist: Option<String>,
@@ -139,7 +139,7 @@ pub fn remember(
 }
 
 /// A message that compares this attempt with the previous one at the same incident.
-pub fn compared(this: &Attempt, earlier: &[Attempt]) -> String {
+pub(crate) fn compared(this: &Attempt, earlier: &[Attempt]) -> String {
     let same = |other: &&Attempt| other.scenario == this.scenario;
     let times = earlier.iter().filter(same).count();
     let Some(last) = earlier.iter().rev().find(same) else {

@@ -90,7 +90,7 @@ enum Format {
 
 /// One of the two runs.
 #[derive(Clone, Debug)]
-pub struct Side {
+pub(crate) struct Side {
     /// Its report.
     pub report: Report,
     /// What was changed in it.

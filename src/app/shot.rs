@@ -187,8 +187,7 @@ fn start(scenario: Scenario, settings: Settings) -> Run {
         Memory::ForwardsOnly
     };
     let session = Session::open(scenario, memory);
-    let run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
-    run
+    Run::new(session, settings, Speed::REAL, Origin::CommandLine)
 }
 
 /// Advances to the key moment or, in a rehearsal without a key caption, to the first page.

@@ -41,10 +41,11 @@ use exemption::{Coverage, exemptions_help};
 
 pub use check::Ending;
 pub use generate::draw;
-pub use invariant::{Broken, Invariant};
-pub use plan::{Episode, HEALED_MS, Part, Piece, Plan, Step};
+pub(crate) use invariant::{Broken, Invariant};
+pub(crate) use plan::Piece;
+pub use plan::{Episode, Plan};
 pub(crate) use recorded::merge;
-pub use shrink::{RUNS_MAX, Shrunk, shrink};
+pub(crate) use shrink::{Shrunk, shrink};
 
 const SUMMARY: &str = "Invariants: each record has exactly one outcome; offsets have no gaps; the \
     high watermark never decreases within a leader epoch; no acknowledged \

@@ -18,7 +18,7 @@ use super::tools::dump_log::LOG_DIR;
 use super::words;
 
 /// The maximum number of completions offered.
-pub const COMPLETIONS_MAX: usize = 200;
+pub(crate) const COMPLETIONS_MAX: usize = 200;
 /// The supported values of `kafka-configs.sh --entity-type`.
 const ENTITY_TYPES: [&str; 4] = ["topics", "brokers", "clients", "users"];
 
@@ -30,7 +30,7 @@ pub struct Completion {
     /// A description of the candidate; may be empty.
     pub help: String,
     /// The byte range of the line that `text` replaces.
-    pub replace: Range<usize>,
+    pub(crate) replace: Range<usize>,
 }
 
 /// The completions at `cursor`, a byte offset into the line, in grammar order.

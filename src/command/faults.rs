@@ -88,7 +88,7 @@ impl Resolver<'_> {
             Some(Target::Producers(instances)) => instances,
             _ => vec![self.producer(name)?],
         };
-        let steps = producers.into_iter().map(|it| command(it));
+        let steps = producers.into_iter().map(command);
         self.operation(steps.collect(), lasting)
     }
 

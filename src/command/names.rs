@@ -159,7 +159,7 @@ impl Names {
     }
 
     /// The producers' `transactional.id` values, sorted and deduplicated.
-    pub fn transactional_ids(&self) -> &[String] {
+    pub(crate) fn transactional_ids(&self) -> &[String] {
         &self.transactional_ids
     }
 
@@ -169,7 +169,7 @@ impl Names {
     }
 
     /// The names of a run, with the partitions that its timeline adds.
-    pub fn planned(config: &Config) -> Self {
+    pub(crate) fn planned(config: &Config) -> Self {
         let mut names = Self::of(config);
         for topic in config.topic_indices() {
             names.set_partitions(topic, config.partitions_planned(topic));
@@ -178,13 +178,13 @@ impl Names {
     }
 
     /// A topic's current partition count; 0 if the topic does not exist.
-    pub fn partitions_of(&self, topic: TopicIndex) -> u32 {
+    pub(crate) fn partitions_of(&self, topic: TopicIndex) -> u32 {
         let topic = self.topics.get(topic.index());
         topic.map_or(0, |topic| topic.partitions)
     }
 
     /// Updates a topic's current partition count.
-    pub fn set_partitions(&mut self, topic: TopicIndex, partitions: u32) {
+    pub(crate) fn set_partitions(&mut self, topic: TopicIndex, partitions: u32) {
         if let Some(topic) = self.topics.get_mut(topic.index()) {
             topic.partitions = partitions.min(PARTITIONS_MAX);
         }
@@ -267,7 +267,7 @@ impl Names {
     }
 
     /// Resolves a link endpoint: a producer, broker id, group, group member, `controller` or `*`.
-    pub fn peer(&self, name: &str) -> Option<Peer> {
+    pub(crate) fn peer(&self, name: &str) -> Option<Peer> {
         match name {
             "*" => Some(Peer::Any),
             "controller" => Some(Peer::Controller),
@@ -312,14 +312,14 @@ impl Names {
     }
 
     /// A group's name.
-    pub fn group_name(&self, group: GroupIndex) -> &str {
+    pub(crate) fn group_name(&self, group: GroupIndex) -> &str {
         self.groups
             .get(group.index())
             .map_or("?", |group| group.name.as_str())
     }
 
     /// A member's name.
-    pub fn consumer_name(&self, consumer: ConsumerIndex) -> String {
+    pub(crate) fn consumer_name(&self, consumer: ConsumerIndex) -> String {
         let name = self.groups.iter().find_map(|group| {
             let index = group.members.binary_search(&consumer).ok()?;
             Some(format!("{}/{}", group.name, index + 1))
@@ -333,12 +333,12 @@ impl Names {
     }
 
     /// All broker ids.
-    pub fn brokers(&self) -> impl Iterator<Item = u32> {
+    pub(crate) fn brokers(&self) -> impl Iterator<Item = u32> {
         self.brokers.iter().copied()
     }
 
     /// All topics, existing or not.
-    pub fn topics(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn topics(&self) -> impl Iterator<Item = &str> {
         self.topics.iter().map(|topic| topic.name.as_str())
     }
 
@@ -356,7 +356,7 @@ impl Names {
     }
 
     /// A producer's name.
-    pub fn producer_name(&self, producer: ProducerIndex) -> &str {
+    pub(crate) fn producer_name(&self, producer: ProducerIndex) -> &str {
         self.producers
             .get(producer.index())
             .map_or("?", |producer| &producer.name)
@@ -405,14 +405,14 @@ impl Names {
     }
 
     /// A broker's id, as written.
-    pub fn broker_name(&self, broker: BrokerIndex) -> String {
+    pub(crate) fn broker_name(&self, broker: BrokerIndex) -> String {
         self.brokers
             .get(broker.index())
             .map_or_else(|| "?".to_owned(), u32::to_string)
     }
 
     /// A topic's name.
-    pub fn topic_name(&self, topic: TopicIndex) -> &str {
+    pub(crate) fn topic_name(&self, topic: TopicIndex) -> &str {
         let own = self.topics.get(topic.index());
         own.map_or_else(|| topic.internal_name().unwrap_or("?"), |it| &it.name)
     }
@@ -441,7 +441,7 @@ impl Names {
     }
 
     /// One end of a link, as written.
-    pub fn peer_name(&self, peer: Peer) -> String {
+    pub(crate) fn peer_name(&self, peer: Peer) -> String {
         match peer {
             Peer::Any => "*".to_owned(),
             Peer::Controller => "controller".to_owned(),

@@ -5,7 +5,7 @@ use super::words::{self, Word};
 
 /// One `| grep [-i] [-v] TEXT`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Grep {
+pub(crate) struct Grep {
     text: String,
     ignores_case: bool,
     is_inverted: bool,

@@ -22,7 +22,7 @@ impl Branch {
 
     /// The other branch.
     #[must_use]
-    pub const fn other(self) -> Self {
+    pub(crate) const fn other(self) -> Self {
         match self {
             Self::A => Self::B,
             Self::B => Self::A,

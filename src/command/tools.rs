@@ -14,7 +14,7 @@ mod help;
 mod kcat;
 mod log_dirs;
 mod outdated;
-pub mod output;
+pub(crate) mod output;
 mod perf_test;
 pub(crate) mod properties;
 pub(super) mod query;

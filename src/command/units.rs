@@ -56,7 +56,7 @@ const SHARE_UNITS: &Units = &[("", MILLION), ("%", MILLION / 100)];
 
 /// The kind of quantity that is expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Quantity {
+pub(crate) enum Quantity {
     /// A length of time.
     Duration,
     /// A number of bytes.
@@ -86,7 +86,7 @@ impl Quantity {
 
 /// The reason that a quantity failed to parse.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Flaw {
+pub(crate) enum Flaw {
     /// The text does not start with a number.
     NotANumber,
     /// Below zero.
@@ -101,11 +101,11 @@ pub enum Flaw {
 
 /// An error from parsing a quantity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct QuantityError {
+pub(crate) struct QuantityError {
     /// The expected kind of quantity.
-    pub quantity: Quantity,
+    pub(crate) quantity: Quantity,
     /// The reason for the failure.
-    pub flaw: Flaw,
+    pub(crate) flaw: Flaw,
 }
 
 impl Flaw {
@@ -130,7 +130,7 @@ impl fmt::Display for QuantityError {
 impl std::error::Error for QuantityError {}
 
 /// Reads a duration: one or more numbers, each with its unit (`90s`, `1m30s`).
-pub fn duration(text: &str) -> Result<SimSpan, QuantityError> {
+pub(crate) fn duration(text: &str) -> Result<SimSpan, QuantityError> {
     let quantity = Quantity::Duration;
     let fail = |flaw| QuantityError { quantity, flaw };
     let mut rest = positive(text).map_err(fail)?;
@@ -171,7 +171,7 @@ pub(crate) fn bytes(text: &str) -> Result<u64, QuantityError> {
 }
 
 /// Reads a byte rate: a size per second, or bits per second.
-pub fn byte_rate(text: &str) -> Result<u64, QuantityError> {
+pub(crate) fn byte_rate(text: &str) -> Result<u64, QuantityError> {
     let quantity = Quantity::ByteRate;
     let text = text.trim();
     // `mb/s` is written for both megabits and megabytes.
@@ -191,7 +191,7 @@ pub fn byte_rate(text: &str) -> Result<u64, QuantityError> {
 }
 
 /// Reads records per second, in millionths; `max` means the highest supported rate.
-pub fn record_rate(text: &str) -> Result<u64, QuantityError> {
+pub(crate) fn record_rate(text: &str) -> Result<u64, QuantityError> {
     let quantity = Quantity::RecordRate;
     let most = RATE_MAX * MILLION as u64;
     if text.trim() == "max" {
@@ -208,7 +208,7 @@ pub fn share(text: &str) -> Result<u32, QuantityError> {
 }
 
 /// A duration in its largest whole unit: `90s`, `1500us`.
-pub fn show_duration(span: SimSpan) -> String {
+pub(crate) fn show_duration(span: SimSpan) -> String {
     let nanos = u128::from(span.as_nanos());
     let unit = [
         ("h", 3_600_000_000_000),
@@ -226,7 +226,7 @@ pub fn show_duration(span: SimSpan) -> String {
 }
 
 /// A byte rate in its largest whole unit: `2MiB/s`.
-pub fn show_byte_rate(bytes: u64) -> String {
+pub(crate) fn show_byte_rate(bytes: u64) -> String {
     for (name, factor) in [
         ("GiB", 1 << 30),
         ("MiB", 1 << 20),
@@ -241,7 +241,7 @@ pub fn show_byte_rate(bytes: u64) -> String {
 }
 
 /// A number of millionths with as many decimals as it needs: `20000`, `0.5`.
-pub fn show_millionths(micro: u64) -> String {
+pub(crate) fn show_millionths(micro: u64) -> String {
     let whole = micro / MILLION as u64;
     let part = micro % MILLION as u64;
     if part == 0 {

@@ -6,7 +6,7 @@ use std::ops::Range;
 
 /// One word and its span in the line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Word {
+pub(crate) struct Word {
     /// The word with quotes removed.
     pub text: String,
     /// The word's byte range in the line, quotes included.
@@ -15,7 +15,7 @@ pub struct Word {
 
 /// The error for an unclosed quote.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OpenQuote {
+pub(crate) struct OpenQuote {
     /// The byte range from the start of the word with the quote to the end of the line.
     pub range: Range<usize>,
 }

@@ -39,7 +39,7 @@ pub(crate) struct Row<'a> {
 }
 
 #[derive(Debug)]
-pub struct KeyReader {
+pub(crate) struct KeyReader {
     format: Format,
     separator: Option<u8>,
     null_marker: Option<String>,

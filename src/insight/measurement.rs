@@ -9,5 +9,5 @@ pub(crate) mod hazard;
 pub(crate) mod history;
 pub(crate) mod obstacle;
 pub(crate) mod pipeline;
-pub mod skew;
+pub(crate) mod skew;
 pub(crate) mod trend;

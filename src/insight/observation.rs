@@ -2,7 +2,7 @@
 
 pub mod events;
 pub(crate) mod exposition;
-pub mod interval;
+pub(crate) mod interval;
 pub mod ledger;
 pub(crate) mod load_scale;
 pub(crate) mod measure;
@@ -12,9 +12,9 @@ pub(crate) mod monitor;
 pub mod names;
 pub(crate) mod outcome;
 pub(crate) mod overview;
-pub mod placing;
+pub(crate) mod placing;
 pub(crate) mod real_clients;
-pub mod record_trace;
+pub(crate) mod record_trace;
 pub(crate) mod repeats;
 pub(super) mod subject;
 pub(crate) mod transaction_history;

@@ -37,7 +37,7 @@ impl Insight {
     }
 
     /// The series of a metric of a producer's client, if it is sampled.
-    pub fn client_series(
+    pub(crate) fn client_series(
         &self,
         producer: ProducerIndex,
         metric: ProducerMetric,
@@ -46,7 +46,7 @@ impl Insight {
     }
 
     /// The series of one of kdrill's own producer metrics, if it is sampled.
-    pub fn own_series(&self, producer: ProducerIndex, metric: OwnMetric) -> Option<&Series> {
+    pub(crate) fn own_series(&self, producer: ProducerIndex, metric: OwnMetric) -> Option<&Series> {
         self.series(Metric::own(producer, metric))
     }
 
@@ -127,7 +127,7 @@ impl Insight {
     }
 
     /// The batch history of individually tracked records.
-    pub fn diary(&self) -> &Diary {
+    pub(crate) fn diary(&self) -> &Diary {
         &self.batch_history
     }
 

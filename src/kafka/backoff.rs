@@ -35,7 +35,7 @@ impl ExponentialBackoff {
     }
 
     /// A constant wait, without jitter.
-    pub const fn constant(wait_ms: u64) -> Self {
+    pub(crate) const fn constant(wait_ms: u64) -> Self {
         Self {
             initial_ms: wait_ms,
             max_ms: wait_ms,
@@ -44,7 +44,7 @@ impl ExponentialBackoff {
 
     /// The retry and metadata backoff of a client: exponential since 3.7 (KIP-580), before that
     /// constantly `retry.backoff.ms`.
-    pub fn for_retries(version: KafkaVersion, backoff_ms: u64, max_ms: u64) -> Self {
+    pub(crate) fn for_retries(version: KafkaVersion, backoff_ms: u64, max_ms: u64) -> Self {
         if version.at_least(3, 7) {
             Self::new(backoff_ms, max_ms)
         } else {
@@ -53,7 +53,7 @@ impl ExponentialBackoff {
     }
 
     /// Whether the wait never varies, so that no draw is needed.
-    pub const fn is_constant(&self) -> bool {
+    pub(crate) const fn is_constant(&self) -> bool {
         self.initial_ms >= self.max_ms
     }
 
@@ -61,7 +61,7 @@ impl ExponentialBackoff {
     ///
     /// `min(floor(U · initial · 2^min(attempts, E)), max)` with U in [0.8, 1.2) and
     /// `E = log2(max / max(initial, 1))`.
-    pub fn backoff_ms(&self, attempts: u32, unit_draw: u32) -> u64 {
+    pub(crate) fn backoff_ms(&self, attempts: u32, unit_draw: u32) -> u64 {
         if self.is_constant() {
             return self.max_ms;
         }

@@ -10,18 +10,18 @@ impl KafkaVersion {
     /// Whether a producer is idempotent when `enable.idempotence` is unset (KIP-679).
     ///
     /// A bug kept that default from taking effect in 3.0.0 and 3.1.0 (KAFKA-13598).
-    pub fn is_idempotent_by_default(self) -> bool {
+    pub(crate) fn is_idempotent_by_default(self) -> bool {
         self.at_least(3, 0) && self != Self::new(3, 0, 0) && self != Self::new(3, 1, 0)
     }
 
     /// Whether more than five in-flight requests are rejected even when idempotence is only the
     /// default (4.0). 3.x disabled idempotence instead.
-    pub fn refuses_deep_pipelines(self) -> bool {
+    pub(crate) fn refuses_deep_pipelines(self) -> bool {
         self.at_least(4, 0)
     }
 
     /// Whether a batch that expires in flight keeps its memory until the response (KAFKA-19012).
-    pub fn keeps_memory_of_expired_requests(self) -> bool {
+    pub(crate) fn keeps_memory_of_expired_requests(self) -> bool {
         self.at_least(4, 2)
             || self.is_patched(4, 1, 2)
             || self.is_patched(4, 0, 2)
@@ -30,32 +30,32 @@ impl KafkaVersion {
 
     /// Whether a batch that was split before is halved when it is split again; older clients cut
     /// to `batch.size` each time and could loop (4.2).
-    pub fn halves_split_batches(self) -> bool {
+    pub(crate) fn halves_split_batches(self) -> bool {
         self.at_least(4, 2)
     }
 
     /// Whether a retry skips its backoff once a newer leader is known, and Produce responses name
     /// that leader (KIP-951).
     #[inline]
-    pub fn skips_backoff_for_new_leaders(self) -> bool {
+    pub(crate) fn skips_backoff_for_new_leaders(self) -> bool {
         self.at_least(3, 7)
     }
 
     /// Whether a class in `partitioner.class` is asked once more when its record needs a new batch
     /// (KIP-480; gone with `Partitioner.onNewBatch` in 4.0).
-    pub fn asks_partitioners_again(self) -> bool {
+    pub(crate) fn asks_partitioners_again(self) -> bool {
         self.at_least(2, 4) && !self.at_least(4, 0)
     }
 
     /// Whether `RoundRobinPartitioner` skips a partition for every new batch (KAFKA-9965, gone
     /// with KAFKA-17632).
-    pub fn round_robin_skips(self) -> bool {
+    pub(crate) fn round_robin_skips(self) -> bool {
         self.asks_partitioners_again() && !self.is_patched(3, 9, 2)
     }
 
     /// Whether retriable errors of a transaction reach the application as
     /// `TransactionAbortableException` (KIP-1050).
-    pub fn wraps_retriable_as_abortable(self) -> bool {
+    pub(crate) fn wraps_retriable_as_abortable(self) -> bool {
         self.at_least(4, 1)
     }
 
@@ -119,7 +119,7 @@ impl KafkaVersion {
     }
 
     /// Whether a producer raises its own epoch after a failure instead of stopping (KIP-360).
-    pub fn bumps_epochs(self) -> bool {
+    pub(crate) fn bumps_epochs(self) -> bool {
         self.at_least(2, 5)
     }
 

@@ -15,6 +15,8 @@ mod speed;
 
 pub use codec::{Codec, Writer, compressed_bytes};
 pub use curve::Curve;
-pub use estimate::{Estimate, RatioEstimate};
+pub(crate) use estimate::Estimate;
+pub use estimate::RatioEstimate;
 pub use sample::{SampleRecord, write_records};
-pub use speed::{compression_time_ns, decompression_time_ns};
+pub use speed::compression_time_ns;
+pub(crate) use speed::decompression_time_ns;

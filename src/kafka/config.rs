@@ -25,11 +25,13 @@ use super::exception::ExceptionClass;
 use super::version::KafkaVersion;
 use catalog::Component;
 
-pub use definition::{ConfigKey, DefaultValue, Line, Modelling, Valid, ValueKind};
-pub use secrets::{is_secret, shown};
+pub use definition::{ConfigKey, DefaultValue, Modelling};
+pub(crate) use definition::{Valid, ValueKind};
+pub(crate) use secrets::is_secret;
+pub use secrets::shown;
 
 /// The message of the exception that wraps a failure in the producer's constructor.
-pub const FAILED_TO_CONSTRUCT: &str = "Failed to construct kafka producer";
+pub(crate) const FAILED_TO_CONSTRUCT: &str = "Failed to construct kafka producer";
 /// The placeholder shown instead of a secret.
 pub const MASK: &str = "[hidden]";
 /// The similarity, from 0 to 1, that a name needs to be suggested for another.
@@ -88,7 +90,7 @@ pub enum RdkafkaCall {
 
 impl RdkafkaCall {
     /// The name of the result, as librdkafka has it.
-    pub const fn result_name(self) -> &'static str {
+    pub(crate) const fn result_name(self) -> &'static str {
         match self {
             Self::SetUnknown => "RD_KAFKA_CONF_UNKNOWN",
             Self::SetInvalid => "RD_KAFKA_CONF_INVALID",
@@ -242,7 +244,10 @@ fn without_effect(name: &str) -> Note {
 }
 
 /// The key name in `table` that is most similar to `name`, if any is similar enough.
-pub fn nearest<'a>(name: &str, table: impl IntoIterator<Item = &'a ConfigKey>) -> Option<&'a str> {
+pub(crate) fn nearest<'a>(
+    name: &str,
+    table: impl IntoIterator<Item = &'a ConfigKey>,
+) -> Option<&'a str> {
     nearest_name(name, table.into_iter().map(|key| key.name))
 }
 

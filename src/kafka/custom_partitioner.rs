@@ -37,7 +37,7 @@ pub enum CustomPartitioner {
 
 /// A custom partitioner's choice for a record, independent of the partition count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Destination {
+pub(crate) enum Destination {
     /// The partition of this hash.
     Hashed(u32),
     /// One of `spread` consecutive partitions from that of the hash, wrapping around.
@@ -70,7 +70,7 @@ pub enum Destination {
 
 impl CustomPartitioner {
     /// Where a record with this key goes; none is a null key.
-    pub fn destination(&self, key: Option<&[u8]>) -> Destination {
+    pub(crate) fn destination(&self, key: Option<&[u8]>) -> Destination {
         let java_hash = |key| to_positive(murmur2(key));
         match self {
             Self::HotKeySpread { hot_keys, spread } => match key {

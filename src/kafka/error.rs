@@ -225,7 +225,7 @@ impl ErrorCode {
     }
 
     /// The error with this number.
-    pub fn from_code(code: i16) -> Option<Self> {
+    pub(crate) fn from_code(code: i16) -> Option<Self> {
         Self::ALL.iter().copied().find(|error| error.code() == code)
     }
 
@@ -238,12 +238,12 @@ impl ErrorCode {
     }
 
     /// Whether sending the same request again may succeed.
-    pub fn is_retriable(self) -> bool {
+    pub(crate) fn is_retriable(self) -> bool {
         self.exception().is_retriable()
     }
 
     /// Whether the client asks for new metadata because of it.
-    pub fn is_invalid_metadata(self) -> bool {
+    pub(crate) fn is_invalid_metadata(self) -> bool {
         self.exception().is_a(ExceptionClass::InvalidMetadata)
     }
 }

@@ -31,7 +31,7 @@ macro_rules! exception_classes {
             pub const ALL: &[Self] = &[$(Self::$variant,)+];
 
             /// The name without its package, such as `TimeoutException`.
-            pub const fn simple_name(self) -> &'static str {
+            pub(crate) const fn simple_name(self) -> &'static str {
                 match self { $(Self::$variant => concat!(stringify!($variant), "Exception"),)+ }
             }
 
@@ -41,7 +41,7 @@ macro_rules! exception_classes {
             }
 
             /// The Java package that the class lives in.
-            pub const fn package(self) -> &'static str {
+            pub(crate) const fn package(self) -> &'static str {
                 match self {
                     $($(Self::$variant => $package,)?)+
                     _ => "org.apache.kafka.common.errors",
@@ -150,7 +150,7 @@ impl ExceptionClass {
     }
 
     /// The class that this one extends; `None` for `RuntimeException`.
-    pub fn superclass(self) -> Option<Self> {
+    pub(crate) fn superclass(self) -> Option<Self> {
         Some(self.parent()).filter(|parent| *parent != self)
     }
 
@@ -166,12 +166,12 @@ impl ExceptionClass {
     }
 
     /// Whether this is `other` or descends from it.
-    pub fn is_a(self, other: Self) -> bool {
+    pub(crate) fn is_a(self, other: Self) -> bool {
         std::iter::successors(Some(self), |class| class.superclass()).any(|class| class == other)
     }
 
     /// Whether it is a `RetriableException`.
-    pub fn is_retriable(self) -> bool {
+    pub(crate) fn is_retriable(self) -> bool {
         self.is_a(Retriable)
     }
 

@@ -36,7 +36,7 @@ pub fn murmur2(key: &[u8]) -> i32 {
 /// Clears the sign bit, which is not the absolute value: −1 becomes 2,147,483,647.
 ///
 /// Source: `Utils.toPositive`.
-pub const fn to_positive(hash: i32) -> u32 {
+pub(crate) const fn to_positive(hash: i32) -> u32 {
     (hash & i32::MAX) as u32
 }
 

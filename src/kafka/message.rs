@@ -10,29 +10,29 @@ pub const TOPICS_COMMAND_ERROR: &str = "Error while executing topic command : ";
 
 /// What `kafka-reassign-partitions.sh --execute` says while partitions move
 /// (`ReassignPartitionsCommand`).
-pub const REASSIGNMENT_EXISTS: &str = "Cannot execute because there is an existing partition \
+pub(crate) const REASSIGNMENT_EXISTS: &str = "Cannot execute because there is an existing partition \
     assignment.  Use --additional to override this and create a new partition assignment in \
     addition to the existing one. The --additional flag can also be used to change the throttle by \
     resubmitting the current reassignment.";
 
 /// `KafkaException` of `send()` after a fatal error of an idempotent producer
 /// (`TransactionManager.maybeFailWithError`).
-pub const IN_ERROR_STATE: &str =
+pub(crate) const IN_ERROR_STATE: &str =
     "Cannot execute transactional method because we are in an error state";
 
 /// `ClusterAuthorizationException` of a batch (`Sender.failBatch`).
-pub const NOT_IDEMPOTENT: &str = "The producer is not authorized to do idempotent sends";
+pub(crate) const NOT_IDEMPOTENT: &str = "The producer is not authorized to do idempotent sends";
 
 /// `TopicAuthorizationException` of a batch, with its topic.
-pub fn topic_not_authorized(topic: &str) -> String {
+pub(crate) fn topic_not_authorized(topic: &str) -> String {
     format!("Not authorized to access topics: [{topic}]")
 }
 
 /// `IllegalStateException` of any call after `close()` (`KafkaProducer.throwIfProducerClosed`).
-pub const PRODUCER_CLOSED: &str = "Cannot perform operation after producer has been closed";
+pub(crate) const PRODUCER_CLOSED: &str = "Cannot perform operation after producer has been closed";
 /// `KafkaException` of the batches left over when the time for closing has passed
 /// (`Sender.run`).
-pub const CLOSED_FORCEFULLY: &str = "Producer is closed forcefully.";
+pub(crate) const CLOSED_FORCEFULLY: &str = "Producer is closed forcefully.";
 /// How the message of a failed wait for memory begins before 3.1 (`BufferPool.allocate`).
 pub(crate) const NO_MEMORY_BEFORE_3_1: &str =
     "Failed to allocate memory within the configured max blocking time";
@@ -41,16 +41,16 @@ pub(crate) const NO_MEMORY_BEFORE_3_1: &str =
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BufferExhausted {
     /// The allocation asked for, in bytes.
-    pub size_bytes: u64,
+    pub(crate) size_bytes: u64,
     /// What `send()` had left of `max.block.ms`, in ms; less than the setting after a wait for
     /// metadata.
     pub max_block_ms: u64,
     /// `buffer.memory`, in bytes.
-    pub total_bytes: u64,
+    pub(crate) total_bytes: u64,
     /// Free bytes, without those that this waiter had gathered.
-    pub available_bytes: u64,
+    pub(crate) available_bytes: u64,
     /// `batch.size`, in bytes.
-    pub poolable_bytes: u64,
+    pub(crate) poolable_bytes: u64,
 }
 
 impl BufferExhausted {
@@ -72,7 +72,7 @@ impl BufferExhausted {
 }
 
 /// `IllegalArgumentException` of an allocation above `buffer.memory` (`BufferPool.allocate`).
-pub fn hard_limit_on_memory(size_bytes: u64, total_bytes: u64) -> String {
+pub(crate) fn hard_limit_on_memory(size_bytes: u64, total_bytes: u64) -> String {
     format!(
         "Attempt to allocate {size_bytes} bytes, but there is a hard limit of {total_bytes} on \
          memory allocations."
@@ -82,13 +82,13 @@ pub fn hard_limit_on_memory(size_bytes: u64, total_bytes: u64) -> String {
 /// `TimeoutException` of a topic that metadata never listed (`KafkaProducer.waitOnMetadata`).
 ///
 /// The number is the whole of `max.block.ms`.
-pub fn topic_not_present(topic: &str, max_block_ms: u64) -> String {
+pub(crate) fn topic_not_present(topic: &str, max_block_ms: u64) -> String {
     format!("Topic {topic} not present in metadata after {max_block_ms} ms.")
 }
 
 /// `TimeoutException` of an explicit partition that metadata never listed
 /// (`KafkaProducer.waitOnMetadata`).
-pub fn partition_not_present(
+pub(crate) fn partition_not_present(
     topic: &str,
     partition: u32,
     partitions: u32,
@@ -114,7 +114,7 @@ pub(crate) fn partition_out_of_range(partition: u32, partitions: u32) -> String 
 
 /// `TimeoutException` of a batch older than `delivery.timeout.ms`
 /// (`Sender.getExpiredInflightBatches`, `ProducerBatch`). 4.3 adds a sentence.
-pub fn expiring(
+pub(crate) fn expiring(
     version: KafkaVersion,
     records: u32,
     topic_partition: &str,
@@ -135,7 +135,7 @@ pub fn expiring(
 /// (`KafkaProducer.ensureValidRecordSize`).
 ///
 /// `size_bytes` is the upper-bound estimate, not the true size.
-pub fn larger_than_max_request_size(size_bytes: u64, max_request_size: u64) -> String {
+pub(crate) fn larger_than_max_request_size(size_bytes: u64, max_request_size: u64) -> String {
     format!(
         "The message is {size_bytes} bytes when serialized which is larger than \
          {max_request_size}, which is the value of the max.request.size configuration."
@@ -152,7 +152,7 @@ pub(crate) fn larger_than_maximum_before_2_5(size_bytes: u64) -> String {
 
 /// `RecordTooLargeException` of a record above `buffer.memory`
 /// (`KafkaProducer.ensureValidRecordSize`).
-pub fn larger_than_buffer_memory(size_bytes: u64) -> String {
+pub(crate) fn larger_than_buffer_memory(size_bytes: u64) -> String {
     format!(
         "The message is {size_bytes} bytes when serialized which is larger than the total memory \
          buffer you have configured with the buffer.memory configuration."
@@ -163,13 +163,13 @@ pub fn larger_than_buffer_memory(size_bytes: u64) -> String {
 pub(crate) const SSL_HANDSHAKE_FAILED: &str = "SSL handshake failed";
 
 /// `NetworkException` of a request whose connection closed (`Sender.completeBatch`).
-pub fn disconnected(node: i32) -> String {
+pub(crate) fn disconnected(node: i32) -> String {
     format!("Disconnected from node {node}")
 }
 
 /// `TimeoutException` of a request that `request.timeout.ms` ended, and with it its connection
 /// (`Sender.completeBatch`).
-pub fn disconnected_due_to_timeout(node: i32) -> String {
+pub(crate) fn disconnected_due_to_timeout(node: i32) -> String {
     format!("Disconnected from node {node} due to timeout")
 }
 

@@ -8,7 +8,7 @@
 
 /// The unit of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum MetricUnit {
+pub(crate) enum MetricUnit {
     /// Bytes.
     Bytes,
     /// Bytes per second.
@@ -53,7 +53,7 @@ impl MetricUnit {
 
 /// How a metric aggregates its samples.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum MetricKind {
+pub(crate) enum MetricKind {
     /// The mean over the window.
     Avg,
     /// The largest value of the window.
@@ -93,17 +93,17 @@ macro_rules! metrics {
             }
 
             /// How the metric aggregates its samples.
-            pub const fn kind(self) -> MetricKind {
+            pub(crate) const fn kind(self) -> MetricKind {
                 match self { $(Self::$variant => MetricKind::$kind,)+ }
             }
 
             /// The metric's unit.
-            pub const fn unit(self) -> MetricUnit {
+            pub(crate) const fn unit(self) -> MetricUnit {
                 match self { $(Self::$variant => MetricUnit::$unit,)+ }
             }
 
             /// A one-sentence description.
-            pub const fn help(self) -> &'static str {
+            pub(crate) const fn help(self) -> &'static str {
                 match self { $(Self::$variant => $help,)+ }
             }
         }

@@ -15,7 +15,7 @@
 
 mod samples;
 
-pub use samples::MetricWindow;
+pub(crate) use samples::MetricWindow;
 use samples::Samples;
 
 const NS_PER_MS: f64 = 1e6;
@@ -25,7 +25,7 @@ const MS_PER_SECOND: f64 = 1e3;
 ///
 /// Source: `Sensor` with `Avg`, `Max`, `Rate` and `CumulativeSum`, or any of them.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Sensor {
+pub(crate) struct Sensor {
     samples: Samples,
 }
 
@@ -37,12 +37,12 @@ pub struct Group {
     /// Their sum.
     pub sum: f64,
     /// The largest of them; none is negative.
-    pub max: f64,
+    pub(crate) max: f64,
 }
 
 /// The kinds of metric that a read of a sensor covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Figures {
+pub(crate) enum Figures {
     /// Means and maxima.
     OfValues,
     /// A rate, perhaps with others beside it.
@@ -75,7 +75,7 @@ impl Sensor {
 
     /// Records several values, as if one by one at the same time.
     #[inline]
-    pub fn record_group(&mut self, group: &Group, now_ms: u64) {
+    pub(crate) fn record_group(&mut self, group: &Group, now_ms: u64) {
         if group.events > 0 {
             self.samples
                 .record(now_ms, group.events, group.sum, group.max);
@@ -94,7 +94,7 @@ impl Sensor {
     }
 
     /// The mean of the values in the window; `None` if there are none. Source: `Avg`.
-    pub fn avg(&self, now_ms: u64) -> Option<f64> {
+    pub(crate) fn avg(&self, now_ms: u64) -> Option<f64> {
         number(self.samples.sum(now_ms) / self.samples.events(now_ms) as f64)
     }
 
@@ -117,14 +117,14 @@ impl Sensor {
     /// The time that a rate is divided by, in milliseconds.
     ///
     /// Source: `Rate.windowSize`.
-    pub fn span_ms(&self, now_ms: u64) -> f64 {
+    pub(crate) fn span_ms(&self, now_ms: u64) -> f64 {
         self.samples.span_ms(now_ms)
     }
 
     /// The number of values per second; 0 if the window is empty.
     ///
     /// Source: `Rate` over `WindowedCount`.
-    pub fn event_rate(&self, now_ms: u64) -> Option<f64> {
+    pub(crate) fn event_rate(&self, now_ms: u64) -> Option<f64> {
         let events = self.samples.events(now_ms) as f64;
         number(events / (self.samples.span_ms(now_ms) / MS_PER_SECOND))
     }
@@ -134,7 +134,7 @@ impl Sensor {
     /// A wait is recorded when it *ends*, so the ratio rises late.
     ///
     /// Source: `Rate` in nanoseconds, as within `Meter(TimeUnit.NANOSECONDS, …)`.
-    pub fn ratio_of_ns(&self, now_ms: u64) -> Option<f64> {
+    pub(crate) fn ratio_of_ns(&self, now_ms: u64) -> Option<f64> {
         number(self.samples.sum(now_ms) / (self.samples.span_ms(now_ms) * NS_PER_MS))
     }
 
@@ -148,7 +148,7 @@ impl Sensor {
     /// How many values there were since the start.
     ///
     /// Source: `CumulativeCount`.
-    pub fn event_total(&self) -> Option<f64> {
+    pub(crate) fn event_total(&self) -> Option<f64> {
         number(self.samples.event_total() as f64)
     }
 }

@@ -19,7 +19,7 @@ pub enum Leadership {
 
 impl Leadership {
     /// Whether the partition has a leader.
-    pub const fn is_led(self) -> bool {
+    pub(crate) const fn is_led(self) -> bool {
         !matches!(self, Self::Leaderless)
     }
 }

@@ -18,7 +18,7 @@ pub struct Property {
 
 /// An entry with a `\u` that is not followed by four hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MalformedEscape {
+pub(crate) struct MalformedEscape {
     /// The line that the entry begins on, from 1.
     pub line: u32,
 }

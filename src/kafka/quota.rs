@@ -7,7 +7,7 @@
 use super::metric_window::{MetricWindow, Sensor};
 
 /// The user of an unauthenticated connection (`KafkaPrincipal.ANONYMOUS`).
-pub const ANONYMOUS: &str = "ANONYMOUS";
+pub(crate) const ANONYMOUS: &str = "ANONYMOUS";
 
 /// A named quota entity, or the default for those without a quota of their own.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -31,9 +31,9 @@ pub struct QuotaEntity {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Quota {
     /// The clients that it applies to.
-    pub entity: QuotaEntity,
+    pub(crate) entity: QuotaEntity,
     /// `producer_byte_rate`, in bytes per second for each broker, at least 1.
-    pub producer_byte_rate: u64,
+    pub(crate) producer_byte_rate: u64,
 }
 
 /// The connections whose bytes count together towards a quota, at one broker.
@@ -75,7 +75,7 @@ impl QuotaEntity {
 }
 
 /// The quota that applies to a client.
-pub fn quota_of<'a>(quotas: &'a [Quota], user: &str, client_id: &str) -> Option<&'a Quota> {
+pub(crate) fn quota_of<'a>(quotas: &'a [Quota], user: &str, client_id: &str) -> Option<&'a Quota> {
     let fitting = quotas.iter().filter_map(|quota| {
         let precedence = quota.entity.precedence(user, client_id)?;
         Some((precedence, quota))

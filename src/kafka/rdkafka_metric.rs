@@ -69,7 +69,7 @@ macro_rules! metrics {
             }
 
             /// The metric's unit.
-            pub const fn unit(self) -> MetricUnit {
+            pub(crate) const fn unit(self) -> MetricUnit {
                 match self {
                     $(Self::$variant => MetricUnit::$unit,)+
                     $(Self::$window(WindowField::Cnt) => MetricUnit::Count,
@@ -78,7 +78,7 @@ macro_rules! metrics {
             }
 
             /// A one-sentence description.
-            pub const fn help(self) -> &'static str {
+            pub(crate) const fn help(self) -> &'static str {
                 match self {
                     $(Self::$variant => $help,)+
                     $(Self::$window(_) => $window_help,)*

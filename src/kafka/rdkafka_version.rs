@@ -11,18 +11,18 @@ use super::version::{KafkaVersion, VersionError};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RdkafkaVersion {
     /// The first number.
-    pub major: u16,
+    pub(crate) major: u16,
     /// The second number.
     pub minor: u16,
     /// The third number, 0 where none was written.
-    pub patch: u16,
+    pub(crate) patch: u16,
 }
 
 impl RdkafkaVersion {
     /// The oldest release whose behaviour was measured.
-    pub const OLDEST: Self = Self::new(2, 12, 0);
+    pub(crate) const OLDEST: Self = Self::new(2, 12, 0);
     /// The release that a scenario gets when it names none.
-    pub const DEFAULT: Self = Self::new(2, 16, 0);
+    pub(crate) const DEFAULT: Self = Self::new(2, 16, 0);
     /// The newest line; any patch of it is accepted.
     pub const NEWEST: Self = Self::new(2, 16, 0);
 
@@ -37,19 +37,19 @@ impl RdkafkaVersion {
 
     /// Whether this release is `major.minor` or newer.
     #[inline]
-    pub fn at_least(self, major: u16, minor: u16) -> bool {
+    pub(crate) fn at_least(self, major: u16, minor: u16) -> bool {
         self >= Self::new(major, minor, 0)
     }
 
     /// Whether a client of this release can be simulated.
-    pub fn is_supported(self) -> bool {
+    pub(crate) fn is_supported(self) -> bool {
         self >= Self::OLDEST && !self.at_least(Self::NEWEST.major, Self::NEWEST.minor + 1)
     }
 
     /// Whether messages time out at their deadline while all brokers are down. Since 2.16 a
     /// rebootstrap takes the partitions from their brokers' threads, which notice
     /// `message.timeout.ms` only after their reconnect backoff.
-    pub fn expires_while_disconnected(self) -> bool {
+    pub(crate) fn expires_while_disconnected(self) -> bool {
         self.at_least(2, 16)
     }
 }

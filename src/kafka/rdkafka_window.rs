@@ -19,7 +19,7 @@ const BUCKETS_MAX: usize = 27 * HALF as usize;
 
 /// A window that is collecting samples.
 #[derive(Clone, Debug, Default)]
-pub struct RdkafkaWindow {
+pub(crate) struct RdkafkaWindow {
     min: u64,
     max: u64,
     sum: u64,
@@ -32,21 +32,21 @@ pub struct RdkafkaWindow {
 
 /// The summary of a window in one statistics emit.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct RdkafkaWindowFigures {
+pub(crate) struct RdkafkaWindowFigures {
     /// The smallest value; 0 counts as none.
-    pub min: u64,
+    pub(crate) min: u64,
     /// The largest value.
-    pub max: u64,
+    pub(crate) max: u64,
     /// The mean, truncated.
-    pub avg: u64,
+    pub(crate) avg: u64,
     /// The sum.
     pub sum: u64,
     /// The number of values.
-    pub cnt: u64,
+    pub(crate) cnt: u64,
     /// Their standard deviation.
-    pub stddev: f64,
+    pub(crate) stddev: f64,
     /// The values at the 50th, 75th, 90th, 95th, 99th and 99.99th percentiles.
-    pub quantiles: [u64; 6],
+    pub(crate) quantiles: [u64; 6],
 }
 
 /// The quantiles of [`RdkafkaWindowFigures::quantiles`], in hundredths of a percent.

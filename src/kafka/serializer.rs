@@ -8,7 +8,7 @@
 
 /// A serializer of keys. The descriptions are the help of `kdrill keys --serializer`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
-pub enum KeySerializer {
+pub(crate) enum KeySerializer {
     /// UTF-8 text.
     #[default]
     String,
@@ -24,7 +24,7 @@ pub enum KeySerializer {
 
 /// Why a serializer rejects a key's text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unfit {
+pub(crate) enum Unfit {
     /// It is not UTF-8.
     NotText,
     /// It is not an integer.
@@ -66,7 +66,7 @@ impl KeySerializer {
     }
 
     /// Appends the serialized `text` to `key`, which is unchanged on error.
-    pub fn serialize(self, text: &[u8], key: &mut Vec<u8>) -> Result<(), Unfit> {
+    pub(crate) fn serialize(self, text: &[u8], key: &mut Vec<u8>) -> Result<(), Unfit> {
         if self == Self::Hex {
             return hex(text, key);
         }

@@ -11,19 +11,23 @@ mod producer;
 mod rdkafka_producer;
 mod topic;
 
-pub use broker::{
+pub(crate) use broker::{
     BrokerSettings, ControllerSettings, GroupSettings, ReplicationSettings, RequestSettings,
     TransactionSettings,
 };
-pub use consumer::{
+pub(crate) use consumer::{
     Assignor, ConsumerSettings, FetchSettings, IsolationLevel, OffsetReset, TopicCreation,
 };
 pub use producer::{
-    Acks, Compression, CompressionType, JavaProducerSettings, MetadataSettings, MetricsSettings,
-    PartitionerClass, PartitionerSettings, RecoveryStrategy,
+    Acks, Compression, CompressionType, JavaProducerSettings, PartitionerClass, RecoveryStrategy,
 };
+pub(crate) use producer::{MetadataSettings, MetricsSettings, PartitionerSettings};
 pub use rdkafka_producer::{
-    DeliveryReports, MissingTopics, QueuingStrategy, RdkafkaConnectionSettings, RdkafkaIdempotence,
-    RdkafkaMetadataSettings, RdkafkaProducerSettings, RdkafkaQueueSettings, RequiredAcks,
+    DeliveryReports, MissingTopics, RdkafkaIdempotence, RdkafkaProducerSettings,
 };
-pub use topic::{CleanupPolicy, StoredCompression, TimestampType, TopicSettings};
+pub(crate) use rdkafka_producer::{
+    QueuingStrategy, RdkafkaConnectionSettings, RdkafkaMetadataSettings, RdkafkaQueueSettings,
+    RequiredAcks,
+};
+pub use topic::TopicSettings;
+pub(crate) use topic::{CleanupPolicy, StoredCompression, TimestampType};

@@ -15,18 +15,18 @@ pub const BATCH_OVERHEAD: u32 = 61;
 /// The most that a record adds around its payload, in bytes.
 ///
 /// Source: `DefaultRecord.MAX_RECORD_OVERHEAD`.
-pub const RECORD_OVERHEAD_MAX: u32 = 21;
+pub(crate) const RECORD_OVERHEAD_MAX: u32 = 21;
 
 /// A transaction marker as a batch of its own, in bytes; it occupies one offset.
 ///
 /// Source: `EndTransactionMarker`, `ControlRecordType`: a 4-byte key and a 6-byte value.
-pub const CONTROL_BATCH_BYTES: u32 = 78;
+pub(crate) const CONTROL_BATCH_BYTES: u32 = 78;
 
 /// Bytes of an unsigned varint: 1 to 5.
 ///
 /// Source: `ByteUtils.sizeOfUnsignedVarint`.
 #[inline]
-pub const fn unsigned_varint_len(value: u32) -> u32 {
+pub(crate) const fn unsigned_varint_len(value: u32) -> u32 {
     // A byte carries seven bits. Nine sixty-fourths stand for one seventh, rounded up, exactly
     // for every count of bits up to 64, and need neither a branch nor a division.
     (9 * (32 - (value | 1).leading_zeros()) + 64) >> 6
@@ -36,7 +36,7 @@ pub const fn unsigned_varint_len(value: u32) -> u32 {
 ///
 /// Source: `ByteUtils.sizeOfVarint`.
 #[inline]
-pub const fn varint_len(value: i32) -> u32 {
+pub(crate) const fn varint_len(value: i32) -> u32 {
     unsigned_varint_len(((value << 1) ^ (value >> 31)) as u32)
 }
 
@@ -44,7 +44,7 @@ pub const fn varint_len(value: i32) -> u32 {
 ///
 /// Source: `ByteUtils.sizeOfVarlong`.
 #[inline]
-pub const fn varlong_len(value: i64) -> u32 {
+pub(crate) const fn varlong_len(value: i64) -> u32 {
     let zigzag = ((value << 1) ^ (value >> 63)) as u64;
     (9 * (64 - (zigzag | 1).leading_zeros()) + 64) >> 6
 }
@@ -81,7 +81,7 @@ pub fn payload_bytes(
 
 /// Bytes of the key of a record without headers, from its [`payload_bytes`] and the bytes of its
 /// value; 0 for no key.
-pub const fn key_bytes(payload: u32, value_bytes: u32) -> u32 {
+pub(crate) const fn key_bytes(payload: u32, value_bytes: u32) -> u32 {
     let value = value_bytes.saturating_add(varint_len(value_bytes as i32));
     let field = payload.saturating_sub(value).saturating_sub(1);
     // The key's length prefix is at most one byte shorter than that of `field` would be.
@@ -101,7 +101,7 @@ pub const fn key_bytes(payload: u32, value_bytes: u32) -> u32 {
 ///
 /// Source: `DefaultRecord.sizeInBytes`.
 #[inline]
-pub const fn record_bytes(index: u32, timestamp_delta_ms: i64, payload: u32) -> u32 {
+pub(crate) const fn record_bytes(index: u32, timestamp_delta_ms: i64, payload: u32) -> u32 {
     let around = 1 + varint_len(index as i32) + varlong_len(timestamp_delta_ms);
     let body = payload.saturating_add(around);
     body.saturating_add(varint_len(body as i32))
@@ -112,7 +112,7 @@ pub const fn record_bytes(index: u32, timestamp_delta_ms: i64, payload: u32) -> 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordSize {
     /// From [`payload_bytes`].
-    pub payload: u32,
+    pub(crate) payload: u32,
     /// Bytes at index 0 and delta 0; or 0 if two more bytes would lengthen the length prefix.
     base: u32,
 }
@@ -149,7 +149,7 @@ impl RecordSize {
 ///
 /// Source: `AbstractRecords.estimateSizeInBytesUpperBound`.
 #[inline]
-pub const fn upper_bound_estimate(payload: u32) -> u32 {
+pub(crate) const fn upper_bound_estimate(payload: u32) -> u32 {
     payload.saturating_add(BATCH_OVERHEAD + RECORD_OVERHEAD_MAX)
 }
 

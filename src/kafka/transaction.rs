@@ -3,12 +3,12 @@
 use super::version::KafkaVersion;
 
 /// A producer id with its epoch (`ProducerIdAndEpoch`).
-pub type ProducerIdAndEpoch = (i64, i16);
+pub(crate) type ProducerIdAndEpoch = (i64, i16);
 
 /// No epoch (`RecordBatch.NO_PRODUCER_EPOCH`).
-pub const NO_PRODUCER_EPOCH: i16 = -1;
+pub(crate) const NO_PRODUCER_EPOCH: i16 = -1;
 /// No producer id (`RecordBatch.NO_PRODUCER_ID`).
-pub const NO_PRODUCER_ID: i64 = -1;
+pub(crate) const NO_PRODUCER_ID: i64 = -1;
 
 /// How transactions run (`transaction.version`, KIP-890).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -22,7 +22,7 @@ pub enum TransactionVersion {
 impl TransactionVersion {
     /// The version that a Java client uses in a cluster of this one: clients before 4.0 use 1.
     #[must_use]
-    pub fn of_client(self, client: KafkaVersion) -> Self {
+    pub(crate) fn of_client(self, client: KafkaVersion) -> Self {
         if client.at_least(4, 0) {
             self
         } else {
@@ -32,7 +32,7 @@ impl TransactionVersion {
 }
 
 /// The transaction coordinators' state topic (`TRANSACTION_STATE_TOPIC_NAME`).
-pub const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
+pub(crate) const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 
 /// How a transaction ends (`TransactionResult`, and the type of its control records).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -77,7 +77,7 @@ impl TransactionState {
     }
 
     /// The decision that is being carried out, if there is one.
-    pub const fn prepared(self) -> Option<TransactionResult> {
+    pub(crate) const fn prepared(self) -> Option<TransactionResult> {
         match self {
             Self::PrepareCommit => Some(TransactionResult::Commit),
             Self::PrepareAbort => Some(TransactionResult::Abort),
@@ -86,7 +86,7 @@ impl TransactionState {
     }
 
     /// Whether nothing is open or being carried out.
-    pub const fn is_settled(self) -> bool {
+    pub(crate) const fn is_settled(self) -> bool {
         matches!(
             self,
             Self::Empty | Self::CompleteCommit | Self::CompleteAbort

@@ -8,21 +8,23 @@ use super::version::KafkaVersion;
 
 /// `KafkaException` of a transactional call in an error state; its cause is the last error
 /// (`TransactionManager.maybeFailWithError`).
-pub const IN_ERROR_STATE: &str =
+pub(crate) const IN_ERROR_STATE: &str =
     "Cannot execute transactional method because we are in an error state";
 /// `TransactionAbortedException` of batches that an abort threw away
 /// (`RecordAccumulator.abortUndrainedBatches`).
-pub const BATCH_ABORTED: &str = "Failing batch since transaction was aborted";
+pub(crate) const BATCH_ABORTED: &str = "Failing batch since transaction was aborted";
 /// `TransactionAbortableException` that wraps a retriable error since 4.1
 /// (`TransactionManager.transitionToAbortableErrorOrFatalError`).
-pub const ABORTED_AFTER_RETRIES: &str = "Transaction Request was aborted after exhausting retries.";
+pub(crate) const ABORTED_AFTER_RETRIES: &str =
+    "Transaction Request was aborted after exhausting retries.";
 /// `KafkaException` of an abort that a 4.1 coordinator answers with `TRANSACTION_ABORTABLE`.
-pub const FAILED_TO_ABORT: &str = "Failed to abort transaction";
+pub(crate) const FAILED_TO_ABORT: &str = "Failed to abort transaction";
 /// `IllegalStateException` of a transactional call without transactions configured.
-pub const TRANSACTIONS_NOT_ENABLED: &str = "Cannot use transactional methods without enabling \
+pub(crate) const TRANSACTIONS_NOT_ENABLED: &str = "Cannot use transactional methods without enabling \
      transactions by setting the transactional.id configuration property";
 /// `IllegalStateException` of a transactional operation within a plain producer.
-pub const NOT_TRANSACTIONAL: &str = "Transactional method invoked on a non-transactional producer.";
+pub(crate) const NOT_TRANSACTIONAL: &str =
+    "Transactional method invoked on a non-transactional producer.";
 /// `ProducerFencedException` of `INVALID_PRODUCER_EPOCH` before 2.7 (`Errors`).
 pub(crate) const OLD_EPOCH_BEFORE_2_7: &str = "Producer attempted an operation with an old epoch. \
      Either there is a newer producer with the same transactionalId, or the producer's \
@@ -74,7 +76,7 @@ impl AwaitedOperation {
     }
 
     /// The call of librdkafka that waits.
-    pub const fn rdkafka_call(self) -> &'static str {
+    pub(crate) const fn rdkafka_call(self) -> &'static str {
         match self {
             Self::InitProducerId => "init_transactions",
             Self::AddOffsetsToTxn | Self::TxnOffsetCommit => "send_offsets_to_transaction",
@@ -84,7 +86,7 @@ impl AwaitedOperation {
     }
 
     /// The method that waits.
-    pub const fn method(self) -> &'static str {
+    pub(crate) const fn method(self) -> &'static str {
         match self {
             Self::InitProducerId => "initTransactions",
             Self::AddOffsetsToTxn | Self::TxnOffsetCommit => "sendOffsetsToTransaction",
@@ -118,7 +120,7 @@ impl AwaitedOperation {
 
 /// `TimeoutException` of a transactional call after `max.block.ms`
 /// (`TransactionalRequestResult.await`).
-pub fn timeout_awaiting(
+pub(crate) fn timeout_awaiting(
     version: KafkaVersion,
     max_block_ms: u64,
     operation: AwaitedOperation,
@@ -151,7 +153,7 @@ pub fn timeout_awaiting(
 
 /// `IllegalStateException` of another call than the timed-out one
 /// (`TransactionManager.handleCachedTransactionRequestResult`).
-pub fn previous_call_timed_out(attempted: &str, pending: &str) -> String {
+pub(crate) fn previous_call_timed_out(attempted: &str, pending: &str) -> String {
     format!(
         "Cannot attempt operation `{attempted}` because the previous call to `{pending}` timed \
          out and must be retried"
@@ -160,7 +162,7 @@ pub fn previous_call_timed_out(attempted: &str, pending: &str) -> String {
 
 /// `IllegalStateException` of a call that the state does not allow
 /// (`TransactionManager.transitionTo`).
-pub fn invalid_transition(transactional_id: &str, from: &str, to: &str) -> String {
+pub(crate) fn invalid_transition(transactional_id: &str, from: &str, to: &str) -> String {
     format!(
         "TransactionalId {transactional_id}: Invalid transition attempted from state {from} to \
          state {to}"
@@ -169,13 +171,13 @@ pub fn invalid_transition(transactional_id: &str, from: &str, to: &str) -> Strin
 
 /// `IllegalStateException` of a send outside a transaction; the two blanks are Kafka's
 /// (`TransactionManager.maybeAddPartition`).
-pub fn cannot_add_partition(topic_partition: &str, state: &str) -> String {
+pub(crate) fn cannot_add_partition(topic_partition: &str, state: &str) -> String {
     format!("Cannot add partition {topic_partition} to transaction while in state  {state}")
 }
 
 /// `IllegalStateException` of a send before `initTransactions()`
 /// (`TransactionManager.maybeAddPartition`).
-pub fn cannot_add_partition_before_init(topic_partition: &str) -> String {
+pub(crate) fn cannot_add_partition_before_init(topic_partition: &str) -> String {
     format!(
         "Cannot add partition {topic_partition} to transaction before completing a call to \
          initTransactions"
@@ -184,27 +186,31 @@ pub fn cannot_add_partition_before_init(topic_partition: &str) -> String {
 
 /// `IllegalStateException` of offsets outside a transaction
 /// (`TransactionManager.sendOffsetsToTransaction`).
-pub fn cannot_send_offsets(state: &str) -> String {
+pub(crate) fn cannot_send_offsets(state: &str) -> String {
     format!("Cannot send offsets if a transaction is not in progress (currentState= {state})")
 }
 
 /// `ProducerFencedException` of a fenced producer's next call
 /// (`TransactionManager.maybeFailWithError`).
-pub fn fenced(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
+pub(crate) fn fenced(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
     let owner = owner(transactional_id, producer_id, epoch);
     format!("{owner} has been fenced by another producer with the same transactionalId")
 }
 
 /// `InvalidProducerEpochException` of the next call after a Produce response with that error
 /// (`TransactionManager.maybeFailWithError`).
-pub fn old_epoch(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
+pub(crate) fn old_epoch(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
     let owner = owner(transactional_id, producer_id, epoch);
     format!("{owner} attempted to produce with an old epoch")
 }
 
 /// `IllegalStateException` of every call after an illegal one
 /// (`TransactionManager.maybeFailWithError`).
-pub fn invalid_previous_transition(transactional_id: &str, producer_id: i64, epoch: i16) -> String {
+pub(crate) fn invalid_previous_transition(
+    transactional_id: &str,
+    producer_id: i64,
+    epoch: i16,
+) -> String {
     let owner = owner(transactional_id, producer_id, epoch);
     format!(
         "{owner} cannot execute transactional method because of previous invalid state \
@@ -214,7 +220,7 @@ pub fn invalid_previous_transition(transactional_id: &str, producer_id: i64, epo
 
 /// `KafkaException` of unresolved sequences, with advice on whether to continue
 /// (`TransactionManager.maybeResolveSequences`).
-pub fn unresolved_sequences(recovery: SequenceRecovery) -> String {
+pub(crate) fn unresolved_sequences(recovery: SequenceRecovery) -> String {
     let advice = match recovery {
         SequenceRecovery::Abort => "It is safe to abort the transaction and continue.",
         SequenceRecovery::None => "It isn't safe to continue.",
@@ -224,7 +230,7 @@ pub fn unresolved_sequences(recovery: SequenceRecovery) -> String {
 
 /// Whether a transactional producer can go on after sequences got lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SequenceRecovery {
+pub(crate) enum SequenceRecovery {
     /// The epoch can be raised: aborting is enough.
     Abort,
     /// The coordinator cannot raise epochs: the error is fatal.

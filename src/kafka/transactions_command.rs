@@ -25,7 +25,7 @@ pub struct ListedTransaction {
     /// The `transactional.id`.
     pub transactional_id: String,
     /// Its coordinator's id.
-    pub coordinator: u32,
+    pub(crate) coordinator: u32,
     /// Its producer id.
     pub producer_id: i64,
     /// Its state.
@@ -36,7 +36,7 @@ pub struct ListedTransaction {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DescribedTransaction {
     /// The coordinator's id.
-    pub coordinator: u32,
+    pub(crate) coordinator: u32,
     /// The `transactional.id`.
     pub transactional_id: String,
     /// Its producer id and epoch.
@@ -46,7 +46,7 @@ pub struct DescribedTransaction {
     /// The producer's `transaction.timeout.ms`.
     pub timeout_ms: u64,
     /// When the transaction began, in milliseconds, and how long ago that is.
-    pub started_ms: Option<(u64, u64)>,
+    pub(crate) started_ms: Option<(u64, u64)>,
     /// The partitions still in the transaction, as `topic-partition`.
     pub partitions: Vec<String>,
 }
@@ -57,13 +57,13 @@ pub struct ActiveProducer {
     /// Its producer id and epoch.
     pub producer: ProducerIdAndEpoch,
     /// The epoch of the coordinator that wrote its last marker.
-    pub coordinator_epoch: Option<u32>,
+    pub(crate) coordinator_epoch: Option<u32>,
     /// Sequence of its last record; -1 if none of this epoch is there.
-    pub last_sequence: i32,
+    pub(crate) last_sequence: i32,
     /// When its last batch or marker was written, in milliseconds.
-    pub last_timestamp_ms: u64,
+    pub(crate) last_timestamp_ms: u64,
     /// First offset of its open transaction.
-    pub start_offset: Option<u64>,
+    pub(crate) start_offset: Option<u64>,
 }
 
 /// An open transaction that no coordinator knows of.
@@ -76,18 +76,18 @@ pub struct HangingTransaction {
     /// What the partition knows of its producer.
     pub producer: ActiveProducer,
     /// How long ago its last record was written, in whole minutes.
-    pub minutes: u64,
+    pub(crate) minutes: u64,
 }
 
 /// `AbortTransactionSpec`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct AbortTransactionSpec {
+pub(crate) struct AbortTransactionSpec {
     /// `topic-partition`.
     pub partition: String,
     /// The producer id and epoch of the transaction to abort.
     pub producer: ProducerIdAndEpoch,
     /// The coordinator epoch to write in the marker.
-    pub coordinator_epoch: u32,
+    pub(crate) coordinator_epoch: u32,
 }
 
 const LISTED: &[&str] = &[
@@ -223,7 +223,7 @@ fn or_minus_one(value: Option<impl ToString>) -> String {
 }
 
 /// `ToolsUtils.prettyPrintTable`: every cell as wide as its column, and a tab behind it.
-pub fn pretty_print_table(headers: &[&str], rows: &[Vec<String>]) -> String {
+pub(crate) fn pretty_print_table(headers: &[&str], rows: &[Vec<String>]) -> String {
     let width = |place: usize| {
         let cells = rows.iter().filter_map(|row| row.get(place));
         let widest = cells.map(|cell| cell.chars().count()).max();
@@ -276,7 +276,7 @@ impl AbortTransactionSpec {
 }
 
 /// The error when no open transaction starts at the offset given to `abort --start-offset`.
-pub fn no_open_transaction(start_offset: u64, partition: &str) -> String {
+pub(crate) fn no_open_transaction(start_offset: u64, partition: &str) -> String {
     format!(
         "Could not find any open transactions starting at offset {start_offset} on partition \
          {partition}"
@@ -284,7 +284,7 @@ pub fn no_open_transaction(start_offset: u64, partition: &str) -> String {
 }
 
 /// `describe` of an id that no coordinator knows.
-pub fn unknown_id(transactional_id: &str) -> String {
+pub(crate) fn unknown_id(transactional_id: &str) -> String {
     let why = format!(
         "DescribeTransactions request for transactionalId `{transactional_id}` failed because the \
          ID could not be found"
@@ -293,14 +293,14 @@ pub fn unknown_id(transactional_id: &str) -> String {
 }
 
 /// `describe` that failed.
-pub fn undescribed(transactional_id: &str, why: &str) -> String {
+pub(crate) fn undescribed(transactional_id: &str, why: &str) -> String {
     let what =
         format!("Failed to describe transaction state of transactional-id `{transactional_id}`");
     failure(&what, why)
 }
 
 /// `describe-producers` on a broker that is no replica.
-pub fn no_replica(partition: &str, broker: u32) -> String {
+pub(crate) fn no_replica(partition: &str, broker: u32) -> String {
     let what = format!("Failed to describe producers for partition {partition} on broker {broker}");
     let why = format!(
         "Failed to describe active producers for partition {partition} on brokerId {broker}"

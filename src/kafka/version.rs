@@ -10,21 +10,21 @@ use std::str::FromStr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KafkaVersion {
     /// The first number.
-    pub major: u16,
+    pub(crate) major: u16,
     /// The second number.
     pub minor: u16,
     /// The third number, 0 where none was written.
-    pub patch: u16,
+    pub(crate) patch: u16,
 }
 
 impl KafkaVersion {
     /// The oldest Java client whose behaviour is known here: the first with
     /// `delivery.timeout.ms` (KIP-91).
-    pub const OLDEST_CLIENT: Self = Self::new(2, 1, 0);
+    pub(crate) const OLDEST_CLIENT: Self = Self::new(2, 1, 0);
     /// The oldest broker line: the first in which `KRaft` is ready for production (KIP-833).
-    pub const OLDEST_BROKER: Self = Self::new(3, 3, 0);
+    pub(crate) const OLDEST_BROKER: Self = Self::new(3, 3, 0);
     /// The line that a scenario gets when it names none.
-    pub const DEFAULT: Self = Self::new(4, 3, 0);
+    pub(crate) const DEFAULT: Self = Self::new(4, 3, 0);
     /// The newest line, for clients and brokers alike; any patch of it is accepted.
     pub const NEWEST: Self = Self::new(4, 4, 0);
     /// The last line that can run with `ZooKeeper`.
@@ -50,17 +50,17 @@ impl KafkaVersion {
     }
 
     /// Whether this release is `major.minor` or newer.
-    pub fn at_least(self, major: u16, minor: u16) -> bool {
+    pub(crate) fn at_least(self, major: u16, minor: u16) -> bool {
         self >= Self::new(major, minor, 0)
     }
 
     /// Whether a Java client of this version can be simulated.
-    pub fn is_supported_client(self) -> bool {
+    pub(crate) fn is_supported_client(self) -> bool {
         self >= Self::OLDEST_CLIENT && !self.at_least(Self::NEWEST.major, Self::NEWEST.minor + 1)
     }
 
     /// Whether a broker of this version can be simulated.
-    pub fn is_supported_broker(self) -> bool {
+    pub(crate) fn is_supported_broker(self) -> bool {
         self >= Self::OLDEST_BROKER && self.is_supported_client()
     }
 }

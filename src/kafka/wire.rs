@@ -11,11 +11,11 @@ use super::size::unsigned_varint_len;
 use super::version::KafkaVersion;
 
 /// The length that precedes every request and response, in bytes.
-pub const FRAME_BYTES: u32 = 4;
+pub(crate) const FRAME_BYTES: u32 = 4;
 /// A response to `InitProducerId` or to `EndTxn` (version 5), in bytes.
-pub const PRODUCER_ID_RESPONSE_BYTES: u32 = FRAME_BYTES + RESPONSE_HEADER_BYTES + 17;
+pub(crate) const PRODUCER_ID_RESPONSE_BYTES: u32 = FRAME_BYTES + RESPONSE_HEADER_BYTES + 17;
 /// A response to `ApiVersions`, in bytes: an estimate for sixty APIs and eight features.
-pub const API_VERSIONS_RESPONSE_BYTES: u32 = 840;
+pub(crate) const API_VERSIONS_RESPONSE_BYTES: u32 = 840;
 /// The length of a broker's host name where nothing better is known, in bytes.
 const HOST_BYTES: u32 = 16;
 /// The response header (correlation id and tags), in bytes.
@@ -38,7 +38,7 @@ impl TopicNaming {
     /// What a client and a broker of these versions agree on.
     ///
     /// A transactional producer under transaction version 1 stays at version 11, so at names.
-    pub fn negotiated(client: KafkaVersion, broker: KafkaVersion) -> Self {
+    pub(crate) fn negotiated(client: KafkaVersion, broker: KafkaVersion) -> Self {
         if client.min(broker).at_least(4, 1) {
             Self::Ids
         } else {
@@ -55,7 +55,7 @@ impl TopicNaming {
 }
 
 /// Frame and header of a request, in bytes, for a client id of this length.
-pub const fn request_header_bytes(client_id_bytes: u32) -> u32 {
+pub(crate) const fn request_header_bytes(client_id_bytes: u32) -> u32 {
     client_id_bytes.saturating_add(FRAME_BYTES + 2 + 2 + 4 + 2 + 1)
 }
 
@@ -100,7 +100,7 @@ pub fn produce_response_bytes(naming: TopicNaming, topics: &[(u32, u32)]) -> u32
 /// or later, topics by name).
 ///
 /// Source: `rd_kafka_msgset_create_ProduceRequest`; 112 bytes were measured for the smallest.
-pub const fn rdkafka_produce_request_bytes(
+pub(crate) const fn rdkafka_produce_request_bytes(
     client_id_bytes: u32,
     topic_bytes: u32,
     batch_bytes: u32,
@@ -113,7 +113,7 @@ pub const fn rdkafka_produce_request_bytes(
 }
 
 /// A Metadata request that lists topics of these name lengths, in bytes (version 13).
-pub fn metadata_request_bytes(client_id_bytes: u32, topic_name_bytes: &[u32]) -> u32 {
+pub(crate) fn metadata_request_bytes(client_id_bytes: u32, topic_name_bytes: &[u32]) -> u32 {
     let count = array_bytes(topic_name_bytes.len() as u32);
     let envelope = request_header_bytes(client_id_bytes).saturating_add(count + 1 + 1 + 1);
     topic_name_bytes.iter().fold(envelope, |sum, name| {
@@ -124,17 +124,17 @@ pub fn metadata_request_bytes(client_id_bytes: u32, topic_name_bytes: &[u32]) ->
 
 /// One topic of a Metadata response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TopicMetadataSize {
+pub(crate) struct TopicMetadataSize {
     /// The name's length in bytes.
-    pub name_bytes: u32,
+    pub(crate) name_bytes: u32,
     /// How many partitions it has.
     pub partitions: u32,
     /// Replicas and in-sync replicas of one partition, counted together.
-    pub replica_entries: u32,
+    pub(crate) replica_entries: u32,
 }
 
 /// A Metadata response for these topics and `brokers` brokers, in bytes (version 13).
-pub fn metadata_response_bytes(brokers: u32, topics: &[TopicMetadataSize]) -> u32 {
+pub(crate) fn metadata_response_bytes(brokers: u32, topics: &[TopicMetadataSize]) -> u32 {
     const BROKER_BYTES: u32 = 4 + 1 + HOST_BYTES + 4 + 1 + 1;
     const PARTITION_BYTES: u32 = 2 + 4 + 4 + 4 + 1 + 1 + 1 + 1;
     let counts = array_bytes(brokers) + array_bytes(topics.len() as u32);
@@ -154,13 +154,13 @@ pub fn metadata_response_bytes(brokers: u32, topics: &[TopicMetadataSize]) -> u3
 }
 
 /// An `ApiVersions` request, in bytes (version 4, client software name included).
-pub const fn api_versions_request_bytes(client_id_bytes: u32) -> u32 {
+pub(crate) const fn api_versions_request_bytes(client_id_bytes: u32) -> u32 {
     const SOFTWARE_BYTES: u32 = 1 + 17 + 1 + 5;
     request_header_bytes(client_id_bytes).saturating_add(SOFTWARE_BYTES + 1)
 }
 
 /// An `InitProducerId` request, in bytes (version 5).
-pub fn init_producer_id_request_bytes(
+pub(crate) fn init_producer_id_request_bytes(
     client_id_bytes: u32,
     transactional_id_bytes: Option<u32>,
 ) -> u32 {
@@ -170,7 +170,10 @@ pub fn init_producer_id_request_bytes(
 }
 
 /// An `EndTxn` request, in bytes (version 5).
-pub const fn end_txn_request_bytes(client_id_bytes: u32, transactional_id_bytes: u32) -> u32 {
+pub(crate) const fn end_txn_request_bytes(
+    client_id_bytes: u32,
+    transactional_id_bytes: u32,
+) -> u32 {
     request_header_bytes(client_id_bytes)
         .saturating_add(compact_string_bytes(transactional_id_bytes))
         .saturating_add(8 + 2 + 1 + 1)

@@ -12,7 +12,7 @@ pub enum Paint {
 }
 
 /// Colours `stream` if it is a terminal and `NO_COLOR` is unset or empty.
-pub fn paint_for(stream: &impl IsTerminal) -> Paint {
+pub(crate) fn paint_for(stream: &impl IsTerminal) -> Paint {
     let no_color = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
     if stream.is_terminal() && !no_color {
         Paint::Coloured
@@ -22,6 +22,6 @@ pub fn paint_for(stream: &impl IsTerminal) -> Paint {
 }
 
 /// Prints a line on standard error, and ignores a failure to do so.
-pub fn print_error(text: &str) {
+pub(crate) fn print_error(text: &str) {
     let _written = writeln!(std::io::stderr().lock(), "{}", text.trim_end());
 }

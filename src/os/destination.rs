@@ -30,7 +30,7 @@ pub(crate) fn check_extension(output: Option<&Path>, supported: &[&str]) -> Resu
 
 /// Prints an error and fails if `output` is one of `inputs` under any name. The input `-` is
 /// standard input.
-pub fn protect_inputs<'a>(
+pub(crate) fn protect_inputs<'a>(
     output: Option<&Path>,
     inputs: impl IntoIterator<Item = &'a PathBuf>,
 ) -> Result<(), Exit> {

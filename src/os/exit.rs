@@ -24,7 +24,7 @@ pub enum Exit {
 impl Exit {
     /// The more severe of two statuses.
     #[must_use]
-    pub fn merge(self, other: Self) -> Self {
+    pub(crate) fn merge(self, other: Self) -> Self {
         if other.badness() <= self.badness() {
             self
         } else {

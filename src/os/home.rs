@@ -11,7 +11,7 @@ use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
 /// The most commands kept in the history.
-pub const HISTORY_LINES_MAX: usize = 200;
+pub(crate) const HISTORY_LINES_MAX: usize = 200;
 /// How long to wait for the lock of a state file.
 const LOCK_WAIT_MS_MAX: u32 = 5_000;
 /// The size at which the log is rotated to `kdrill.log.1`.
@@ -20,12 +20,12 @@ const LOG_BYTES_MAX: u64 = 1 << 20;
 const TYPED: &str = " typed: ";
 
 /// `$XDG_CONFIG_HOME/kdrill/config.toml`, by default under `~/.config`.
-pub fn config_file() -> Option<PathBuf> {
+pub(crate) fn config_file() -> Option<PathBuf> {
     Some(folder("XDG_CONFIG_HOME", ".config")?.join("config.toml"))
 }
 
 /// `$XDG_STATE_HOME/kdrill`, by default under `~/.local/state`.
-pub fn state_folder() -> Option<PathBuf> {
+pub(crate) fn state_folder() -> Option<PathBuf> {
     folder("XDG_STATE_HOME", ".local/state")
 }
 
@@ -197,7 +197,7 @@ impl State {
     }
 
     /// Installs a hook that also writes panic messages to the log.
-    pub fn log_panics(&self) {
+    pub(crate) fn log_panics(&self) {
         let state = self.clone();
         let before = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |info| {

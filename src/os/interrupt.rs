@@ -6,8 +6,8 @@
 
 use std::cell::RefCell;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use crate::sim::time::SimTime;
 
@@ -52,6 +52,10 @@ struct Supervisor {
     callback: Callback,
     outcome: Result<(), Interrupted>,
 }
+
+/// Set by the signals that end the dashboard, for work that cannot await its input. It exists once
+/// the dashboard handles them, since their default actions never return after that.
+pub(crate) static ENDING_FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 thread_local! {
     static SUPERVISOR: RefCell<Option<Supervisor>> = const { RefCell::new(None) };

@@ -32,7 +32,7 @@ pub(crate) fn is_protected(path: &Path) -> bool {
 
 /// An opened output: a file, a device or standard output.
 #[derive(Debug)]
-pub struct Destination {
+pub(crate) struct Destination {
     target: Target,
     /// The name used in error messages.
     name: String,
@@ -54,7 +54,7 @@ enum Target {
 #[derive(Debug)]
 pub struct WriteError {
     /// The name of the destination.
-    pub destination: String,
+    pub(crate) destination: String,
     /// The underlying I/O error.
     pub cause: io::Error,
 }
@@ -93,7 +93,7 @@ impl Destination {
     }
 
     /// Converts the destination for incremental writing.
-    pub fn stream(self) -> Stream {
+    pub(crate) fn stream(self) -> Stream {
         Stream {
             target: self.target,
             name: self.name,
@@ -125,7 +125,7 @@ impl Destination {
 /// A destination that is written incrementally. A regular file appears only at [`Stream::commit`];
 /// without that, the data is discarded.
 #[derive(Debug)]
-pub struct Stream {
+pub(crate) struct Stream {
     target: Target,
     name: String,
     tap: Tap,
@@ -134,7 +134,7 @@ pub struct Stream {
 /// A handle that closes a [`Stream`], which then discards all writes. Standard output also closes
 /// when its reader does.
 #[derive(Clone, Debug, Default)]
-pub struct Tap(Rc<Cell<bool>>);
+pub(crate) struct Tap(Rc<Cell<bool>>);
 
 impl Tap {
     /// Discards all further writes, including those of buffered data.
@@ -143,19 +143,19 @@ impl Tap {
     }
 
     /// Whether writes are discarded.
-    pub fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.0.get()
     }
 }
 
 impl Stream {
     /// A handle that closes this stream.
-    pub fn tap(&self) -> Tap {
+    pub(crate) fn tap(&self) -> Tap {
         self.tap.clone()
     }
 
     /// Finishes the stream, and moves a regular file into place.
-    pub fn commit(self) -> Result<(), WriteError> {
+    pub(crate) fn commit(self) -> Result<(), WriteError> {
         let committed = match self.target {
             Target::Stdout | Target::Device(_) => Ok(()),
             Target::Beside { file, path } => persist(file, &path),
@@ -196,7 +196,7 @@ impl Write for Stream {
 }
 
 /// Writes to standard output; a closed pipe is success.
-pub fn to_stdout(text: &str) -> io::Result<()> {
+pub(crate) fn to_stdout(text: &str) -> io::Result<()> {
     let mut stdout = io::stdout().lock();
     match stdout
         .write_all(text.as_bytes())
@@ -275,7 +275,7 @@ fn usual_permissions() -> Option<std::fs::Permissions> {
 }
 
 /// The parent directory of `path`, or `.` for a bare file name.
-pub fn folder_of(path: &Path) -> &Path {
+pub(crate) fn folder_of(path: &Path) -> &Path {
     let parent = path.parent();
     parent
         .filter(|folder| !folder.as_os_str().is_empty())

@@ -13,7 +13,7 @@ use crate::recording::screenshot::Background;
 /// A version of the asciicast format. Event times count from the start in 2, and from the previous
 /// event in 3.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum Asciicast {
+pub(crate) enum Asciicast {
     /// Supported by all players.
     V2,
     /// Requires asciinema 3.0 or later.

@@ -1,7 +1,7 @@
 //! Renders one dashboard frame as text, ANSI, SVG or PNG, for `kdrill shot` and the dashboard's
 //! `save`.
 
-pub mod ansi;
+pub(crate) mod ansi;
 mod glyph;
 mod palette;
 mod png;
@@ -21,7 +21,7 @@ use crate::tui::style::text::{self, cells};
 
 use raster::Scale;
 
-pub use palette::Background;
+pub(crate) use palette::Background;
 
 /// The format of a screenshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -84,7 +84,7 @@ pub(crate) fn save(run: &Run, wanted: &Path) -> Result<String, String> {
     } else {
         Format::Svg
     };
-    let title = title(&run.session.shown_name(), run.session.now());
+    let title = title(run.session.shown_name(), run.session.now());
     let bytes = format.render(&buffer, &title, background, Scale(1));
     destination
         .write_bytes(&bytes)

@@ -176,7 +176,9 @@ impl Debrief {
     /// The debrief of an attempt so far, which is compared with no other run yet.
     pub(crate) fn of(run: Played<'_>) -> Self {
         let (records, budget) = run.damage();
-        let (rehearsal, attempt, handover) = (run.rehearsal, run.attempt, run.handover);
+        let rehearsal = run.rehearsal;
+        let attempt = run.attempt;
+        let handover = run.handover;
         let playbook = rehearsal.playbook();
         let now = run.simulation.now();
         let entries = attempt.log.until(now);

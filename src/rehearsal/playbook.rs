@@ -76,11 +76,11 @@ pub enum Secrecy {
 
 /// A service level objective: which share of records has to be acknowledged in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Objective {
+pub(crate) struct Objective {
     /// The required share of records, in parts per million.
-    pub share_ppm: u32,
+    pub(crate) share_ppm: u32,
     /// The latency limit, from the call of `send()` to the record's callback.
-    pub within: SimSpan,
+    pub(crate) within: SimSpan,
 }
 
 /// What the debrief says about the twist of a game.

@@ -61,7 +61,7 @@ impl Budget {
     }
 
     /// The fraction of the budget used; above 1 if it is exceeded.
-    pub fn used(&self) -> f64 {
+    pub(crate) fn used(&self) -> f64 {
         if self.bad == 0 {
             return 0.0;
         }

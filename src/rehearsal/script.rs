@@ -96,7 +96,7 @@ pub fn parse(text: &str) -> Result<Vec<ScriptLine>, ScriptProblem> {
 }
 
 /// Parses one `at TIME COMMAND` line.
-pub fn parse_line(line: &str, number: usize) -> Result<ScriptLine, String> {
+pub(crate) fn parse_line(line: &str, number: usize) -> Result<ScriptLine, String> {
     const EXPECTED: &str = "expected `at 75s COMMAND` or `at page+5s COMMAND`";
     let rest = line
         .trim()

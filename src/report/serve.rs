@@ -56,7 +56,7 @@ impl Exporter {
     }
 
     /// The scrape URL, such as `http://127.0.0.1:9464/metrics`.
-    pub fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://{}{}", self.address(), PATH)
     }
 

@@ -3,7 +3,7 @@
 //! Invariants: tracing does not affect the run; only one line is held in memory; a trace that its
 //! limit truncated says so in its last line.
 
-pub mod entity;
+pub(crate) mod entity;
 mod fields;
 mod line;
 
@@ -22,7 +22,7 @@ use crate::sim::fact::{Fact, Stamped};
 use crate::sim::time::SimTime;
 
 /// The default limit on the number of facts in a trace.
-pub const FACTS_MAX: u64 = 100_000;
+pub(crate) const FACTS_MAX: u64 = 100_000;
 
 /// Selects the facts to trace: those that meet all three criteria.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ pub struct Filter {
     /// The kinds to include; empty for all.
     pub kinds: Vec<FactKind>,
     /// The entities (see [`entity`]) of which a fact must name one; empty for any.
-    pub entities: Vec<String>,
+    pub(crate) entities: Vec<String>,
     /// The time range to include.
     pub time: RangeInclusive<SimTime>,
 }
@@ -121,7 +121,7 @@ impl<W: Write> Trace<W> {
     }
 
     /// The number of matching facts omitted because of the limit.
-    pub fn omitted(&self) -> u64 {
+    pub(crate) fn omitted(&self) -> u64 {
         self.wanted.saturating_sub(self.facts_max)
     }
 

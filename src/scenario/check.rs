@@ -27,7 +27,7 @@ pub enum Verdict {
 
 /// The result of checking scenario files.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Checked {
+pub(crate) struct Checked {
     /// Text to print: problems, notes, and a line for each file.
     pub text: String,
     /// The verdict over all files.

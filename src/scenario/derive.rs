@@ -30,6 +30,7 @@ impl Scenario {
     }
 
     /// The scenario file and every file that it refers to.
+    #[doc(hidden)]
     pub fn files(&self) -> &[PathBuf] {
         &self.files
     }
@@ -193,6 +194,7 @@ impl Scenario {
     /// The same scenario without its opening view, captions, lesson and challenge.
     #[doc(hidden)]
     #[must_use]
+    #[doc(hidden)]
     pub fn without_presentation(mut self) -> Self {
         (self.view, self.narration, self.lesson, self.challenge) = Default::default();
         self

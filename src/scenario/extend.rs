@@ -17,7 +17,7 @@ use crate::compact::{Sort, SortedMap};
 use crate::os::input::FileKind;
 
 /// The maximum number of files in an `extends` chain.
-pub const EXTENDS_DEPTH_MAX: usize = 8;
+pub(crate) const EXTENDS_DEPTH_MAX: usize = 8;
 
 /// A tree with everything that it inherits.
 pub(crate) struct Whole {

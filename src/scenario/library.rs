@@ -88,7 +88,7 @@ pub struct NoSuchScenario {
     /// The requested name.
     pub name: String,
     /// The most similar existing name.
-    pub nearest: Option<String>,
+    pub(crate) nearest: Option<String>,
 }
 
 impl std::fmt::Display for NoSuchScenario {

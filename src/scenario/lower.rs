@@ -66,11 +66,11 @@ use crate::sim::time::{SimSpan, SimTime};
 use dialect::Dialect;
 
 /// The maximum total number of record keys and sampled value sizes over all producers.
-pub const LOAD_ENTRIES_MAX: usize = 4_000_000;
+pub(crate) const LOAD_ENTRIES_MAX: usize = 4_000_000;
 /// The maximum total size of the keys of all loads, in bytes.
 const KEY_BYTES_MAX: usize = 256 << 20;
 /// The shortest metric sampling interval.
-pub const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
+pub(crate) const SAMPLE_MIN: SimSpan = SimSpan::from_millis(1);
 
 pub(crate) struct Lowered {
     pub(crate) config: Config,

@@ -11,7 +11,7 @@ use super::fields::{Field, Kind, Merge, Presence, ROOT, TableSpec};
 use super::shape::described;
 
 /// The schema as JSON text, ending with a line feed.
-pub fn schema() -> String {
+pub(crate) fn schema() -> String {
     let mut definitions = SortedMap::new();
     let mut schema = table(&ROOT, &mut definitions);
     schema["$schema"] = "http://json-schema.org/draft-07/schema#".into();

@@ -20,7 +20,7 @@ const FOLDER_DEPTH_MAX: usize = 16;
 
 /// The error for an argument that names no scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NothingThere {
+pub(crate) struct NothingThere {
     /// The argument as given.
     pub wanted: String,
     problem: String,
@@ -41,7 +41,7 @@ pub fn select(wanted: &[PathBuf]) -> Vec<Result<Source, NothingThere>> {
 }
 
 /// Loads the single scenario that `wanted` names. The error is ready to print.
-pub fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
+pub(crate) fn open_one(wanted: &Path, overrides: &Overrides) -> Result<Scenario, String> {
     open_source(Clients::Simulated, one(wanted)?, overrides)
 }
 
@@ -99,7 +99,7 @@ pub(crate) fn open_until(
 }
 
 /// Whether the arguments can name several scenarios, which the dashboard cannot show.
-pub fn is_several(wanted: &[PathBuf]) -> bool {
+pub(crate) fn is_several(wanted: &[PathBuf]) -> bool {
     1 < wanted.len() || wanted.iter().any(|path| path.is_dir())
 }
 

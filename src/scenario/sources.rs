@@ -19,7 +19,7 @@ use super::problem::{Position, Problem};
 use super::tree::{SourceId, Span};
 
 /// The size limit of a scenario file, in bytes.
-pub const FILE_BYTES_MAX: u64 = FileKind::Scenario.bytes_max();
+pub(crate) const FILE_BYTES_MAX: u64 = FileKind::Scenario.bytes_max();
 /// The size limit of all files of one scenario together, in bytes.
 const TOTAL_BYTES_MAX: usize = 256 << 20;
 /// The maximum number of files and `set` entries in one scenario.

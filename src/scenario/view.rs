@@ -57,5 +57,5 @@ pub struct View {
     /// The topic to show first.
     pub topic: Option<String>,
     /// Metric paths or patterns to chart.
-    pub chart: Vec<String>,
+    pub(crate) chart: Vec<String>,
 }

@@ -15,22 +15,26 @@ const NAMED_MAX: usize = 6;
 
 impl Session {
     /// The initial dashboard view that the scenario requests.
+    #[doc(hidden)]
     pub fn view(&self) -> &View {
         &self.spec.scenario.view
     }
 
     /// All captions that apply to the scenario, in file order.
+    #[doc(hidden)]
     pub fn narration(&self) -> &[Caption] {
         &self.spec.scenario.narration
     }
 
     /// Whether the scenario has captions.
+    #[doc(hidden)]
     pub fn is_narrated(&self) -> bool {
         !self.narration().is_empty() && !self.is_on_call()
     }
 
     /// The captions that have fired up to now, with their times, oldest first. Those of a lesson
     /// end where the run begins to differ from it.
+    #[doc(hidden)]
     pub fn captions(&self) -> impl DoubleEndedIterator<Item = (SimTime, &Caption)> {
         let changed = self.lesson_changed_since().unwrap_or(SimTime::NEVER);
         let fired = self.narrator.fired().filter(|_| !self.is_on_call());
@@ -191,6 +195,7 @@ impl Session {
     }
 
     /// The latest caption, unless the run no longer follows it.
+    #[doc(hidden)]
     pub fn caption(&self) -> Option<&Caption> {
         let (_, caption) = self.captions().next_back()?;
         (!self.are_captions_outdated()).then_some(caption)

@@ -30,17 +30,20 @@ const TOOL_STRIDE: SimSpan = SimSpan::from_millis(10);
 
 impl Session {
     /// Chooses the mode of a rehearsal, before any command is given.
+    #[doc(hidden)]
     pub fn set_mode(&mut self, mode: Mode) {
         self.spec.attempt.mode = mode;
     }
 
     /// The mode of the rehearsal.
+    #[doc(hidden)]
     pub fn mode(&self) -> Mode {
         self.spec.attempt.mode
     }
 
     /// Starts interactive operator mode: begins recording the overview, and runs until the first
     /// page. Returns `false` if the run ends without one.
+    #[doc(hidden)]
     pub fn go_on_call(&mut self) -> bool {
         self.set_mode(Mode::Operator);
         self.insight.start_overview();
@@ -110,6 +113,7 @@ impl Session {
     }
 
     /// Runs until the operator is called. `false` if the run ends without a page.
+    #[doc(hidden)]
     pub fn skip_to_page(&mut self) -> bool {
         let is_called = |it: &Self| it.called_at().is_some();
         let activity = "waiting for the first page";

@@ -23,6 +23,7 @@ use super::Session;
 
 impl Session {
     /// The rehearsal; `None` if the scenario is not one.
+    #[doc(hidden)]
     pub fn rehearsal(&self) -> Option<&Rehearsal> {
         self.rehearsal.as_ref()
     }
@@ -150,6 +151,7 @@ impl Session {
     }
 
     /// Whether the rehearsal is won, lost or still in progress.
+    #[doc(hidden)]
     pub fn verdict(&self) -> Verdict {
         self.rehearsal
             .as_ref()
@@ -160,6 +162,7 @@ impl Session {
 
     /// The debrief of the rehearsal so far; `None` if the scenario is not a rehearsal.
     /// [`Self::compared_debrief`] adds the other runs to its comparison.
+    #[doc(hidden)]
     pub fn debrief(&self) -> Option<Debrief> {
         self.debrief_with(self.handover_at_verdict())
     }
@@ -189,7 +192,8 @@ impl Session {
     /// The timeline so far. Of one time, single commands come first, and clients that start last.
     fn fault_lines(&self) -> Vec<FaultLine> {
         let config = self.simulation.config();
-        let (mut commands, mut operations) = (Vec::new(), Vec::new());
+        let mut commands = Vec::new();
+        let mut operations = Vec::new();
         for (at, operation) in &config.timeline {
             if let Some(text) = operation.command().and_then(|it| action::words(it, config)) {
                 commands.push((*at, text, None));
@@ -268,7 +272,7 @@ impl Session {
     }
 
     /// Takes the next hint, which lowers the score.
-    pub fn take_hint(&mut self) -> Option<String> {
+    pub(crate) fn take_hint(&mut self) -> Option<String> {
         let rehearsal = self.rehearsal.as_ref()?;
         let (id, text) = *rehearsal
             .available_hints(self.command_log().entries())
@@ -279,7 +283,7 @@ impl Session {
     }
 
     /// Acknowledges all firing alerts, and returns their names.
-    pub fn acknowledge_all(&mut self) -> Vec<String> {
+    pub(crate) fn acknowledge_all(&mut self) -> Vec<String> {
         let Some(rehearsal) = &self.rehearsal else {
             return Vec::new();
         };
@@ -296,7 +300,7 @@ impl Session {
 
     /// Records that the operator opened a view. Only the first activity after a page is logged,
     /// because it marks when the page was noticed.
-    pub fn viewed(&mut self, what: &str) {
+    pub(crate) fn viewed(&mut self, what: &str) {
         let Some(page) = self.rehearsal.as_ref().and_then(|all| all.pages().last()) else {
             return;
         };
@@ -307,6 +311,7 @@ impl Session {
     }
 
     /// Gives up: the rehearsal is lost, and its cause may be revealed.
+    #[doc(hidden)]
     pub fn give_up(&mut self) {
         if self.verdict() == Verdict::UnderWay {
             self.remember("give-up", Kind::GaveUp);

@@ -13,6 +13,7 @@ impl Session {
     /// Rewinds to the state after all events up to `at`. Later commands stay in the journal and are
     /// replayed, unless a new command is given first. Does nothing if `at` is not in the past, or
     /// no snapshots are kept.
+    #[doc(hidden)]
     pub fn rewind_to(&mut self, at: SimTime) {
         if at < self.now() && self.approach(at) {
             let _reached = self.advance_to(at, u64::MAX);
@@ -22,6 +23,7 @@ impl Session {
     /// Restores the latest snapshot at or before `at`, in either direction, if that is nearer than
     /// the current time. [`Session::advance_to`] covers the rest. Returns `false` if `at` is in the
     /// past and no snapshots are kept.
+    #[doc(hidden)]
     pub fn approach(&mut self, at: SimTime) -> bool {
         let is_ahead = self.now() <= at;
         // When seeking forwards, restore only a snapshot that is later than the current time.
@@ -64,6 +66,7 @@ impl Session {
 
     /// Rewinds to the last earlier time at which the engine emitted a fact or a batch's progress,
     /// or to the start if there is none.
+    #[doc(hidden)]
     pub fn step_back(&mut self) {
         let now = self.now();
         if now == SimTime::ZERO || !self.snapshots.are_kept() {
@@ -108,11 +111,13 @@ impl Session {
     }
 
     /// The number of snapshots kept.
+    #[doc(hidden)]
     pub fn snapshots_kept(&self) -> usize {
         self.snapshots.len()
     }
 
     /// The approximate memory used by the snapshots, in bytes.
+    #[doc(hidden)]
     pub fn snapshots_bytes(&self) -> usize {
         self.snapshots.bytes()
     }

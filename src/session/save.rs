@@ -46,6 +46,7 @@ impl std::error::Error for SaveError {}
 impl Session {
     /// Saves the run as a scenario at `requested`, or as `NAME-saved.toml` in the working
     /// directory. A number is appended if the name is taken. Returns the path used.
+    #[doc(hidden)]
     pub fn save(&self, requested: Option<&Path>) -> Result<PathBuf, SaveError> {
         let requested = match requested {
             Some(path) => with_extension(path),

@@ -171,6 +171,7 @@ impl Session {
 
     /// The debrief, compared with doing nothing and with the reference solution. That takes two
     /// more runs, unless their results are cached.
+    #[doc(hidden)]
     pub fn compared_debrief(&self) -> Option<Debrief> {
         let mut debrief = self.debrief()?;
         let summary = Summary::of_attempt(&self.simulation, &self.insight);

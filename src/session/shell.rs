@@ -46,22 +46,26 @@ impl Session {
     }
 
     /// Whether `text` needs more lines: a continuation, quote, pipe, here-document or loop is open.
+    #[doc(hidden)]
     pub fn is_incomplete(text: &str) -> bool {
         shell::input::is_incomplete(text)
     }
 
     /// Lets commands read the files in this folder, in preference to those beside the scenario.
+    #[doc(hidden)]
     pub fn allow_folder(&mut self, folder: &Path) {
         self.shell.folders.push(folder.to_owned());
     }
 
     /// Everything that the last [`Session::command`] printed, if it failed after other output.
+    #[doc(hidden)]
     pub fn partial_output(&self) -> Option<&str> {
         self.shell.partial_output.as_deref()
     }
 
     /// The new output of the last command, if that was a `watch` or follows a log, and is due.
     /// Any other command ends it, and so does rewinding.
+    #[doc(hidden)]
     pub fn renew_watch(&mut self) -> Option<String> {
         let now = self.now();
         self.shell.watch.take_if(|it| now < it.renewed);
@@ -178,13 +182,13 @@ impl Backend for Session {
         let is_changed = rate != self.simulation.config().brokers[broker.index()].append_rate;
         let faults = [BrokerFault::DiskHeal].into_iter();
         let faults = faults.chain(is_changed.then_some(BrokerFault::DiskRate(rate)));
-        Ok(self.submit(Entry {
+        self.submit(Entry {
             meanings: vec![meaning],
             scheduled: faults
                 .map(|it| self.after(SimSpan::ZERO, on_disk(it)))
                 .collect(),
             ..Entry::new(self.now(), line, Kind::Change)
-        })?)
+        })
     }
 
     fn logs(&mut self, source: Peer) -> (Vec<Line>, bool) {

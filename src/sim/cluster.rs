@@ -16,9 +16,9 @@ mod transaction;
 
 use std::sync::Arc;
 
-pub use broker::Broker;
+pub(crate) use broker::Broker;
 pub(crate) use broker::meters::{Meters, Timer, Traffic};
-pub use controller::Controller;
+pub(crate) use controller::Controller;
 pub(super) use controller::quorum::NO_CONTROLLER;
 pub(crate) use controller::reassign::ReassignFailure;
 pub(crate) use monitoring::{LeaderState, ReplicaState};
@@ -96,19 +96,19 @@ impl Cluster {
     }
 
     /// Each topic's partitions, in order of partition number.
-    pub fn topics(&self) -> &[Arc<[PartitionIndex]>] {
+    pub(crate) fn topics(&self) -> &[Arc<[PartitionIndex]>] {
         &self.topics
     }
 
     /// The controller.
-    pub fn controller(&self) -> &Controller {
+    pub(crate) fn controller(&self) -> &Controller {
         &self.controller
     }
 
     /// The earliest time at which a broker may close a connection without a command or a request
     /// from its client. Producers cannot run ahead of that.
     #[inline]
-    pub fn may_close_connections_at(&self) -> SimTime {
+    pub(crate) fn may_close_connections_at(&self) -> SimTime {
         if self.has_exit_causes && self.brokers.iter().any(Broker::may_exit) {
             SimTime::ZERO
         } else {
@@ -117,7 +117,12 @@ impl Cluster {
     }
 
     /// Handles a message that has reached a broker.
-    pub fn on_message(&mut self, ctx: &mut Context<'_>, broker: BrokerIndex, message: Message) {
+    pub(crate) fn on_message(
+        &mut self,
+        ctx: &mut Context<'_>,
+        broker: BrokerIndex,
+        message: Message,
+    ) {
         // The kernel accepts connections even while the process is paused.
         let is_connection_attempt = matches!(message, Message::Call(id)
             if ctx.calls.get(id).is_some_and(|it| matches!(it.request, ConsumerRequest::Connect)));
@@ -147,7 +152,7 @@ impl Cluster {
 
     /// Handles an expired timer.
     #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
-    pub fn on_timer(&mut self, ctx: &mut Context<'_>, event: Event) {
+    pub(crate) fn on_timer(&mut self, ctx: &mut Context<'_>, event: Event) {
         match event {
             Event::RequestHandled {
                 broker,

@@ -27,12 +27,12 @@ use deploy::Deploy;
 use operation::{Address, AddressFault, Credential, Deferred, RequestDelay, Validity};
 use tool::{GroupReset, ToolProducer};
 
-pub use groups::{
+pub(crate) use groups::{
     DryRun, GroupDetail, GroupScope, GroupsInquiry, OffsetTime, OffsetsInquiry, ResetOffsets,
     ResetTo, TopicFilter,
 };
-pub use inspect::{DumpDepth, Inspection, LogPath};
-pub use topics::{IfNeedless, Layout, NewTopic};
+pub(crate) use inspect::{DumpDepth, Inspection, LogPath};
+pub(crate) use topics::{IfNeedless, Layout, NewTopic};
 
 /// One action applied to the simulation at one instant. Add new variants last: a variant's index is
 /// part of the digest.
@@ -192,7 +192,7 @@ pub enum Command {
     ResizeHeap(BrokerIndex, u64),
     /// Adds a broker to the rolling restart that follows a change of its heap.
     Roll(BrokerIndex),
-    /// A [`Command::RestartBroker`] that waits for earlier ones of its kind, and for every ISR to be full.
+    /// A restart that waits for earlier ones of its kind, and for every ISR to be full.
     RestartInTurn(BrokerIndex),
     /// Ends a producer's burst, and returns it to its previous rate.
     RevertRate(ProducerIndex),
@@ -288,7 +288,7 @@ impl Command {
     }
 
     /// The topic that this command grows or creates, and its new partition count.
-    pub fn growth(&self) -> Option<(TopicIndex, u32)> {
+    pub(crate) fn growth(&self) -> Option<(TopicIndex, u32)> {
         match self {
             Self::AddPartitions { topic, partitions } => Some((*topic, *partitions)),
             Self::PlacePartitions { topic, replicas } => Some((*topic, replicas.len() as u32)),
@@ -304,7 +304,7 @@ pub struct CoordinatorKill {
     /// The id whose coordinator is killed.
     pub transactional_id: String,
     /// Records lost at the end of each of its logs.
-    pub lose_tail_records: u64,
+    pub(crate) lose_tail_records: u64,
     /// The broker that was killed; `None` until the command has run.
     pub found: Option<BrokerIndex>,
 }
@@ -315,12 +315,12 @@ pub struct AbortTransaction {
     /// The partition that gets the ABORT marker.
     pub partition: TopicPartition,
     /// The transaction to abort.
-    pub which: TransactionToAbort,
+    pub(crate) which: TransactionToAbort,
 }
 
 /// The way a transaction is identified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum TransactionToAbort {
+pub(crate) enum TransactionToAbort {
     /// `--start-offset`: the first offset of an open transaction.
     StartOffset(u64),
     /// `--producer-id`, `--producer-epoch` and `--coordinator-epoch`: the marker's fields.

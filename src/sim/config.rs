@@ -29,30 +29,31 @@ use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicP
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::payload::KnownCurve;
 
-pub use added::Added;
+pub(crate) use added::Added;
 pub use client::ClientConfig;
-pub use cluster::{BrokerConfig, LinkConfig, LinkOverride, MovedLeader, Peer, TransactionConfig};
+pub use cluster::MovedLeader;
+pub(crate) use cluster::{BrokerConfig, LinkConfig, LinkOverride, Peer, TransactionConfig};
 
 /// The maximum number of brokers.
-pub const BROKERS_MAX: usize = 100;
+pub(crate) const BROKERS_MAX: usize = 100;
 /// The maximum number of producers, after `count` is expanded.
-pub const PRODUCERS_MAX: usize = 10_000;
+pub(crate) const PRODUCERS_MAX: usize = 10_000;
 /// The maximum number of consumers, over all groups.
-pub const CONSUMERS_MAX: usize = 10_000;
+pub(crate) const CONSUMERS_MAX: usize = 10_000;
 /// The maximum number of topics.
-pub const TOPICS_MAX: usize = 10_000;
+pub(crate) const TOPICS_MAX: usize = 10_000;
 /// The maximum number of partitions, over all topics.
-pub const PARTITIONS_MAX: u32 = 200_000;
+pub(crate) const PARTITIONS_MAX: u32 = 200_000;
 /// The maximum number of application threads of one producer, over all its loads.
-pub const THREADS_MAX: u32 = 256;
+pub(crate) const THREADS_MAX: u32 = 256;
 /// The maximum number of distinct keys of one load.
-pub const KEYS_MAX: u32 = 1_000_000;
+pub(crate) const KEYS_MAX: u32 = 1_000_000;
 /// The maximum records per second of one load, which `rate = "max"` attempts.
-pub const RATE_MAX: u64 = 10_000_000;
+pub(crate) const RATE_MAX: u64 = 10_000_000;
 /// The maximum duration of a run.
-pub const DURATION_MAX: SimSpan = SimSpan::from_seconds(30 * 24 * 3600);
+pub(crate) const DURATION_MAX: SimSpan = SimSpan::from_seconds(30 * 24 * 3600);
 /// The minimum one-way latency of a link, which producers rely on to run ahead.
-pub const LATENCY_MIN: SimSpan = SimSpan::from_micros(1);
+pub(crate) const LATENCY_MIN: SimSpan = SimSpan::from_micros(1);
 
 /// The configuration of one run.
 #[derive(Clone, Debug, PartialEq)]
@@ -64,13 +65,13 @@ pub struct Config {
     /// The Kafka version whose behaviour the brokers follow.
     pub kafka: KafkaVersion,
     /// The simulated wall-clock time at time zero, in milliseconds since the Unix epoch.
-    pub start_epoch_ms: i64,
+    pub(crate) start_epoch_ms: i64,
     /// The metric sampling interval (`[scenario] sample`, 100 ms by default).
-    pub sample: SimSpan,
+    pub(crate) sample: SimSpan,
     /// The cluster's brokers, by [`BrokerIndex`].
     pub brokers: Vec<BrokerConfig>,
     /// Links that differ from the default. Later entries take precedence.
-    pub links: Vec<LinkOverride>,
+    pub(crate) links: Vec<LinkOverride>,
     /// The link between every pair that no override names.
     pub link: LinkConfig,
     /// Middleboxes between clients and brokers. The last entry that matches a link applies.
@@ -93,18 +94,18 @@ pub struct Config {
     /// The producer that real clients replace.
     pub(crate) external: Option<ProducerIndex>,
     /// The initial client quotas.
-    pub quotas: Vec<Quota>,
+    pub(crate) quotas: Vec<Quota>,
     /// Command lines with their times, in time order.
     pub timeline: Vec<(SimTime, Operation)>,
     /// Cluster-wide transaction settings.
     pub transactions: TransactionConfig,
     /// The brokers that are also controllers; the first is active at time zero. Empty with
     /// dedicated controllers, which never fail.
-    pub controllers: Vec<BrokerIndex>,
+    pub(crate) controllers: Vec<BrokerIndex>,
     /// Whether `NOT_LEADER_OR_FOLLOWER` responses name the current leader.
     pub moved_leader: MovedLeader,
     /// The numbers of producers and topics that commands have added.
-    pub added: Added,
+    pub(crate) added: Added,
 }
 
 impl Config {
@@ -134,7 +135,7 @@ impl Config {
     }
 
     /// A topic's initial partition count; 0 if it does not exist.
-    pub fn partitions_of(&self, topic: TopicIndex) -> u32 {
+    pub(crate) fn partitions_of(&self, topic: TopicIndex) -> u32 {
         let topic = self.topics.get(topic.index());
         topic
             .and_then(|topic| topic.existing.as_ref())
@@ -147,7 +148,7 @@ impl Config {
     }
 
     /// A topic's highest partition count, initially or by any command in the timeline.
-    pub fn partitions_planned(&self, topic: TopicIndex) -> u32 {
+    pub(crate) fn partitions_planned(&self, topic: TopicIndex) -> u32 {
         let growths = self.commands().filter_map(|(_, it)| it.growth());
         let of_topic = growths.filter(|(grown, _)| *grown == topic);
         let planned = of_topic.map(|(_, partitions)| partitions).max();
@@ -172,18 +173,18 @@ pub struct ExistingTopic {
     /// The leader of each partition at time zero; `None` for the preferred leaders.
     pub(crate) initial_leaders: Option<Vec<BrokerIndex>>,
     /// First offset of each partition's log.
-    pub start_offsets: Vec<u64>,
+    pub(crate) start_offsets: Vec<u64>,
     /// The effective topic configuration.
     pub settings: TopicSettings,
     /// The overrides as written. Other keys have the broker defaults.
-    pub given: Vec<(String, String)>,
+    pub(crate) given: Vec<(String, String)>,
     /// The detail in which its log history is tracked.
-    pub history: HistoryDetail,
+    pub(crate) history: HistoryDetail,
 }
 
 /// How much of a partition's log the engine remembers (`[[topic]] history`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HistoryDetail {
+pub(crate) enum HistoryDetail {
     /// Every record with its key.
     Records,
     /// Every batch.
@@ -205,11 +206,11 @@ pub struct ProducerConfig {
     pub rack: Option<String>,
     pub(crate) host: ClientHost,
     /// The client's properties as written, to which later changes are applied.
-    pub given: Vec<(String, String)>,
+    pub(crate) given: Vec<(String, String)>,
     /// When the application constructs the producer.
     pub start: SimTime,
     /// The monitoring agent that reads all its metrics, if any.
-    pub monitor: Option<Monitor>,
+    pub(crate) monitor: Option<Monitor>,
     /// Generated loads, each with its own threads.
     pub loads: Vec<LoadConfig>,
     /// Exact calls of one more application thread, in order; empty when there is none.
@@ -217,7 +218,7 @@ pub struct ProducerConfig {
     /// Keys whose records are all traced.
     pub trace: Vec<Vec<u8>>,
     /// The compression curves of its payloads, for the codecs that the run will use.
-    pub curves: Arc<[KnownCurve]>,
+    pub(crate) curves: Arc<[KnownCurve]>,
 }
 
 /// What brings a producer into a run.
@@ -234,7 +235,7 @@ pub(crate) enum ProducerOrigin {
 
 /// A monitoring agent beside a Java client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Monitor {
+pub(crate) struct Monitor {
     /// The interval between reads; not zero.
     pub every: SimSpan,
     /// The time of the first read.
@@ -269,13 +270,13 @@ pub struct ConsumerConfig {
     /// Topics that it subscribes to, in ascending order, each once.
     pub topics: Vec<TopicIndex>,
     /// Millionths of records per second that its application can process; `None` takes no time.
-    pub micro_records_per_second: Option<u64>,
+    pub(crate) micro_records_per_second: Option<u64>,
     /// When the application constructs the consumer.
     pub start: SimTime,
 }
 
 /// `client.id` of a process's first Java producer that has none of its own.
-pub const FIRST_CLIENT_ID: &str = "producer-1";
+pub(crate) const FIRST_CLIENT_ID: &str = "producer-1";
 
 impl ProducerConfig {
     /// Whether a load replaces its client after a number of records.
@@ -302,7 +303,7 @@ pub struct LoadConfig {
     /// Whether a blocked `send()` slows the load (closed loop) or not (open loop).
     pub pacing: Pacing,
     /// The distribution of the time between records.
-    pub arrival: Arrival,
+    pub(crate) arrival: Arrival,
     /// Application threads; each can block. At least 1.
     pub threads: u32,
     /// Keys; shared by producers that differ in nothing but their name.
@@ -311,42 +312,42 @@ pub struct LoadConfig {
     pub values: ValueConfig,
     /// The compressed size of generated values, in parts per million of their bytes; `None` is
     /// incompressible. Ignored for a sample, whose content decides that.
-    pub compresses_to_ppm: Option<u32>,
+    pub(crate) compresses_to_ppm: Option<u32>,
     /// How often the application waits for acknowledgements.
-    pub await_acks: AwaitAcks,
+    pub(crate) await_acks: AwaitAcks,
     /// How the threads serve delivery reports; [`Polling::Never`] for a Java client, which runs
     /// callbacks itself.
-    pub polling: Polling,
+    pub(crate) polling: Polling,
     /// The application's reaction when `send()` rejects a record.
-    pub on_refused: OnRefused,
+    pub(crate) on_refused: OnRefused,
     /// The application's reaction when a callback reports an error.
-    pub on_failed: OnFailed,
+    pub(crate) on_failed: OnFailed,
     /// The time that the delivery callback takes for each record.
-    pub callback_time: SimSpan,
+    pub(crate) callback_time: SimSpan,
     /// The records after which the application closes its client and creates another.
-    pub records_per_client: Option<u32>,
+    pub(crate) records_per_client: Option<u32>,
     /// Reduces the rate while a metric is above a threshold.
-    pub throttle: Option<Throttle>,
+    pub(crate) throttle: Option<Throttle>,
     /// Records after which the load ends; `None` goes on to the end of the run.
-    pub records_max: Option<u64>,
+    pub(crate) records_max: Option<u64>,
     /// The application's action when the load reaches `records_max`.
     pub at_end: AtEnd,
     /// When its transactions end, in a transactional producer.
-    pub transaction: Option<LoadTransaction>,
+    pub(crate) transaction: Option<LoadTransaction>,
 }
 
 /// How generated loads run in transactions; all loads of a producer share them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LoadTransaction {
+pub(crate) struct LoadTransaction {
     /// When a transaction is committed.
     pub ends: TransactionEnd,
     /// The application's reaction when its client is fenced or has a fatal error.
-    pub on_fenced: OnFenced,
+    pub(crate) on_fenced: OnFenced,
 }
 
 /// When a transaction is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TransactionEnd {
+pub(crate) enum TransactionEnd {
     /// After this many records, at least 1.
     Records(u32),
     /// This long after it began.
@@ -355,7 +356,7 @@ pub enum TransactionEnd {
 
 /// An application's reaction when its client is fenced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OnFenced {
+pub(crate) enum OnFenced {
     /// The application's process ends.
     Exit,
     /// The application creates a new client after this delay.
@@ -377,7 +378,7 @@ pub struct RateStep {
     /// When this step begins.
     pub from: SimTime,
     /// Records per second, at least 0, in millionths so that fractions stay exact.
-    pub micro_records_per_second: u64,
+    pub(crate) micro_records_per_second: u64,
     /// Linear change from the previous rate over this time.
     pub ramp: SimSpan,
 }
@@ -393,7 +394,7 @@ pub enum Pacing {
 
 /// The distribution of the time between records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Arrival {
+pub(crate) enum Arrival {
     /// Evenly.
     Constant,
     /// Exponentially, with the same mean.
@@ -408,7 +409,7 @@ pub struct KeyConfig {
     /// How often each is drawn.
     pub choice: KeyChoice,
     /// The partition that every record names, when the application does so.
-    pub explicit_partition: Option<u32>,
+    pub(crate) explicit_partition: Option<u32>,
 }
 
 /// How keys are drawn.
@@ -438,7 +439,7 @@ pub enum ValueConfig {
 
 impl ValueConfig {
     /// The one size of all values, if they have one size and are not null.
-    pub fn fixed(&self) -> Option<u32> {
+    pub(crate) fn fixed(&self) -> Option<u32> {
         match self {
             Self::Fixed(bytes) => Some(*bytes),
             _ => None,
@@ -448,7 +449,7 @@ impl ValueConfig {
 
 /// When the application waits for acknowledgements.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AwaitAcks {
+pub(crate) enum AwaitAcks {
     /// Never: callbacks only.
     None,
     /// After every `n` records, until all of them are done (`1` is the `.get()` loop).
@@ -457,7 +458,7 @@ pub enum AwaitAcks {
 
 /// How an application serves delivery reports with librdkafka's `rd_kafka_poll()`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Polling {
+pub(crate) enum Polling {
     /// Each thread polls after this many `produce()` calls, rejected ones included; at least 1.
     Calls(u32),
     /// A separate thread polls at this interval.
@@ -468,7 +469,7 @@ pub enum Polling {
 
 /// The application's reaction when `send()` rejects a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OnRefused {
+pub(crate) enum OnRefused {
     /// Counts the record and drops it.
     Drop,
     /// Retries the record at once, keeping the order.
@@ -484,7 +485,7 @@ pub enum OnRefused {
 
 /// The application's reaction when a callback reports an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OnFailed {
+pub(crate) enum OnFailed {
     /// Counts it.
     Count,
     /// Sends the record again.
@@ -506,13 +507,13 @@ impl OnFailed {
 
 /// Slow down while a sampled metric is above a bound.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Throttle {
+pub(crate) struct Throttle {
     /// The producer metric, which is checked every second.
     pub metric: crate::kafka::metric_name::ProducerMetric,
     /// The bound, in the metric's own unit.
-    pub above: f64,
+    pub(crate) above: f64,
     /// Rate factor while above, in parts per million.
-    pub factor_ppm: u32,
+    pub(crate) factor_ppm: u32,
 }
 
 /// The application's action after its last record.
@@ -580,5 +581,5 @@ pub struct ScriptRecord {
     /// Explicit partition.
     pub partition: Option<u32>,
     /// Whether the call waits for the acknowledgement (`await=true`).
-    pub await_ack: AwaitAcks,
+    pub(crate) await_ack: AwaitAcks,
 }

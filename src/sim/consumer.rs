@@ -58,7 +58,7 @@ use crate::sim::view::{ConsumerTotals, ProcessState};
 /// One consumer.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Consumer {
+pub(crate) struct Consumer {
     wake_at: SimTime,
     /// The earliest wake-up time that has been requested.
     next_at: SimTime,
@@ -95,7 +95,7 @@ pub struct Consumer {
 
 impl Consumer {
     /// `client.id`.
-    pub fn client_id(&self) -> &str {
+    pub(crate) fn client_id(&self) -> &str {
         &self.client_id
     }
 
@@ -138,7 +138,7 @@ impl Consumer {
     }
 
     /// Sets `group.instance.id`, which is also part of the default `client.id`.
-    pub fn make_static(&mut self, config: &Config, instance: Arc<str>) {
+    pub(crate) fn make_static(&mut self, config: &Config, instance: Arc<str>) {
         if self.settings.client_id.is_none() {
             let group = &config.groups[self.group.index()].name;
             self.client_id = format!("consumer-{group}-{instance}").into();
@@ -147,18 +147,18 @@ impl Consumer {
     }
 
     /// `group.instance.id`.
-    pub fn instance_id(&self) -> Option<&str> {
+    pub(crate) fn instance_id(&self) -> Option<&str> {
         self.instance.as_deref()
     }
 
     /// Schedules the consumer's start.
-    pub fn schedule(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn schedule(&mut self, ctx: &mut Context<'_>) {
         self.wake_by(self.start);
         self.sleep(ctx);
     }
 
     /// Handles the wake-up timer, unless a newer one has replaced it.
-    pub fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32) {
+    pub(crate) fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32) {
         if turn == self.turn {
             self.wake_at = SimTime::NEVER;
             self.act(ctx);
@@ -269,7 +269,7 @@ impl Consumer {
     }
 
     /// A message reached this consumer.
-    pub fn on_message(&mut self, ctx: &mut Context<'_>, message: Message) {
+    pub(crate) fn on_message(&mut self, ctx: &mut Context<'_>, message: Message) {
         if self.state == ProcessState::Paused {
             self.stalled.push_back(message);
             return;
@@ -362,7 +362,7 @@ impl Consumer {
     }
 
     /// Applies a fault command to the process.
-    pub fn on_fault(
+    pub(crate) fn on_fault(
         &mut self,
         ctx: &mut Context<'_>,
         fault: ConsumerFault,
@@ -416,7 +416,7 @@ impl Consumer {
     }
 
     /// Changes the application's processing rate.
-    pub fn set_rate(
+    pub(crate) fn set_rate(
         &mut self,
         ctx: &mut Context<'_>,
         micro_records_per_second: u64,

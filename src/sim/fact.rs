@@ -31,9 +31,10 @@ use crate::sim::ids::{
 use crate::sim::time::{SimSpan, SimTime};
 
 pub use crate::sim::fact::exception::{ErrorClass, Exception, Remedy};
-pub use crate::sim::fact::flow::{Acknowledged, Appended, Consumed, Flow, UnassignedEnd};
-pub use crate::sim::fact::skipped_marker::SkippedMarker;
-pub use crate::sim::log::segments::Retention;
+pub(crate) use crate::sim::fact::flow::UnassignedEnd;
+pub use crate::sim::fact::flow::{Acknowledged, Appended, Consumed, Flow};
+pub(crate) use crate::sim::fact::skipped_marker::SkippedMarker;
+pub(crate) use crate::sim::log::segments::Retention;
 
 /// A fact with its position in the run's event order.
 #[derive(Clone, Debug, PartialEq)]
@@ -41,7 +42,7 @@ pub struct Stamped {
     /// The simulated time.
     pub at: SimTime,
     /// Rank of the entity it happened to.
-    pub rank: u32,
+    pub(crate) rank: u32,
     /// That entity's sequence number.
     pub number: u64,
     /// The event.
@@ -508,7 +509,7 @@ pub enum Fact {
     // The following are asides: see `Fact::is_aside`.
     /// The commands of an operation that have no fact of their own took effect.
     OperationApplied(Arc<Operation>),
-    /// A `--for` duration ended. The operation has the original line, and the commands that undid it.
+    /// A `--for` is over. The operation has the original line, and the commands that undid it.
     OperationReverted(Arc<Operation>),
     /// An operation had no effect.
     OperationRefused {
@@ -576,7 +577,7 @@ impl Fact {
 
     /// Whether it is a rare fact that explains the others. It stays out of the digest, which has
     /// its effects, and the event log never folds it.
-    pub const fn is_aside(&self) -> bool {
+    pub(crate) const fn is_aside(&self) -> bool {
         !matches!(self.precedence(), Precedence::Effect)
     }
 

@@ -38,7 +38,7 @@ dense_id! {
 }
 impl ProducerIndex {
     /// Marks records that no simulated producer owns, such as those that brokers write.
-    pub const NOBODY: Self = Self(u16::MAX);
+    pub(crate) const NOBODY: Self = Self(u16::MAX);
 }
 dense_id! {
     /// An index into [`crate::sim::config::Config::topics`], whether or not the topic exists.
@@ -47,7 +47,7 @@ dense_id! {
 
 impl TopicIndex {
     /// `__transaction_state`, which sorts after all other topics.
-    pub const TRANSACTION_STATE: Self = Self(u16::MAX);
+    pub(crate) const TRANSACTION_STATE: Self = Self(u16::MAX);
     /// `__consumer_offsets`, which has replicas and leaders but no log.
     pub(crate) const CONSUMER_OFFSETS: Self = Self(u16::MAX - 1);
     /// The internal topics with their names.
@@ -100,7 +100,7 @@ impl PartitionIndex {
 
     /// A partition of the first topic, before any was added.
     #[cfg(test)]
-    pub const fn of_first_topic(number: u32) -> Self {
+    pub(crate) const fn of_first_topic(number: u32) -> Self {
         let topic = TopicIndex(0);
         Self::new(number, TopicPartition { topic, number })
     }

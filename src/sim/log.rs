@@ -4,6 +4,6 @@ pub(crate) mod batches;
 pub(super) mod compaction;
 pub(crate) mod leader_epochs;
 pub(crate) mod partition;
-pub mod segments;
+pub(crate) mod segments;
 mod sums;
-pub mod transactions;
+pub(crate) mod transactions;

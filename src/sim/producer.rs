@@ -186,7 +186,7 @@ impl Producer {
     }
 
     /// Schedules an `Event::Run` for the producer's next action.
-    pub fn schedule(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn schedule(&mut self, ctx: &mut Context<'_>) {
         self.acts_at = self.next_at().max(ctx.now);
         self.wake_at(ctx, self.acts_at);
     }
@@ -211,7 +211,7 @@ impl Producer {
     }
 
     /// Handles an `Event::Run`, unless it has been superseded.
-    pub fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32, limit: SimTime) {
+    pub(crate) fn on_turn(&mut self, ctx: &mut Context<'_>, turn: u32, limit: SimTime) {
         if turn == self.turn {
             self.run_at = SimTime::NEVER;
             if ctx.prefetches {
@@ -236,7 +236,7 @@ impl Producer {
     }
 
     /// Executes everything that is due before `ctx.now`.
-    pub fn catch_up(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn catch_up(&mut self, ctx: &mut Context<'_>) {
         if self.acts_at < ctx.now {
             self.live(ctx, ctx.now);
         }
@@ -383,7 +383,7 @@ impl Producer {
     }
 
     /// Delivers a message, then runs ahead up to `limit` (exclusive).
-    pub fn on_message(&mut self, ctx: &mut Context<'_>, message: Message, limit: SimTime) {
+    pub(crate) fn on_message(&mut self, ctx: &mut Context<'_>, message: Message, limit: SimTime) {
         if ctx.prefetches {
             self.prefetch_route(ctx.network);
         }
@@ -394,7 +394,7 @@ impl Producer {
     }
 
     /// Pauses, resumes, crashes or restarts the process.
-    pub fn on_fault(
+    pub(crate) fn on_fault(
         &mut self,
         ctx: &mut Context<'_>,
         fault: ProducerFault,
@@ -435,7 +435,7 @@ impl Producer {
 
     /// The free inbox capacity, in records, and the read position of a load that replays a topic.
     /// `None` unless the process is running.
-    pub fn replay_position(&mut self, load: usize) -> Option<(usize, &mut ReplayPosition)> {
+    pub(crate) fn replay_position(&mut self, load: usize) -> Option<(usize, &mut ReplayPosition)> {
         let application = self.application.as_ref();
         let application = application.filter(|_| self.state == ProcessState::Running)?;
         let room = INBOX_RECORDS_MAX.saturating_sub(application.inbox_records(load));
@@ -443,7 +443,12 @@ impl Producer {
     }
 
     /// Delivers the records that a replaying load has fetched to the application.
-    pub fn on_replayed(&mut self, ctx: &mut Context<'_>, load: usize, records: Vec<Replayed>) {
+    pub(crate) fn on_replayed(
+        &mut self,
+        ctx: &mut Context<'_>,
+        load: usize,
+        records: Vec<Replayed>,
+    ) {
         if let Some(application) = &mut self.application
             && !records.is_empty()
         {
@@ -453,7 +458,7 @@ impl Producer {
     }
 
     /// Changes one client property: the application closes its client and creates another.
-    pub fn set_client(
+    pub(crate) fn set_client(
         &mut self,
         ctx: &mut Context<'_>,
         (key, value): (&str, &str),

@@ -4,15 +4,15 @@ pub(super) mod consumer;
 pub(super) mod external;
 pub(super) mod metadata;
 pub(super) mod request;
-pub mod source;
-pub mod transaction;
+pub(crate) mod source;
+pub(crate) mod transaction;
 
 /// Bytes of a TCP segment without payload (handshake, reset): IPv4 and TCP headers.
 pub(super) const SEGMENT_BYTES: u32 = 40;
 
 /// An inter-broker call's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PeerCallId {
-    pub slot: u32,
-    pub uses: u32,
+pub(crate) struct PeerCallId {
+    pub(crate) slot: u32,
+    pub(crate) uses: u32,
 }

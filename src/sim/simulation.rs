@@ -5,7 +5,7 @@
 //! does not change its result.
 
 mod added;
-pub mod admin;
+pub(crate) mod admin;
 pub(crate) mod backlog;
 pub(crate) mod blocker;
 mod commands;
@@ -13,7 +13,7 @@ mod delivery;
 mod deploy;
 mod dispatch;
 mod external;
-pub mod files;
+pub(crate) mod files;
 mod group_views;
 pub(crate) mod health;
 mod key_views;
@@ -186,9 +186,10 @@ impl Simulation {
             barriers: VecDeque::new(),
             ending: Ending::Ahead,
             handled: 0,
-            config: Arc::clone(&config),
+            config,
         };
 
+        let config = Arc::clone(&simulation.config);
         simulation.connect_consumers(&config);
         match config.external {
             Some(producer) => simulation.admit_real_clients(producer, &config.timeline),
@@ -238,7 +239,7 @@ impl Simulation {
     }
 
     /// The configuration as a shared pointer, which is replaced whenever a command changes it.
-    pub fn shared_config(&self) -> &Arc<Config> {
+    pub(crate) fn shared_config(&self) -> &Arc<Config> {
         &self.config
     }
 
@@ -273,7 +274,7 @@ impl Simulation {
     }
 
     /// Applies an operation at `at`, after everything else of that time; a past time means now.
-    pub fn enqueue(&mut self, at: SimTime, action: impl Into<Operation>) {
+    pub(crate) fn enqueue(&mut self, at: SimTime, action: impl Into<Operation>) {
         let action = action.into();
         let at = at.max(self.now);
         if let Some(command) = action.command() {
@@ -288,7 +289,7 @@ impl Simulation {
         self.push_action(at, action, Event::Command);
     }
 
-    /// Removes the steps of an operation that was submitted for this time and is still to come.
+    /// Removes the commands of an operation that was submitted for this time and is still to come.
     pub(crate) fn cancel(&mut self, at: SimTime, operation: &Operation) {
         for (due, submitted) in &mut self.actions {
             if *due == at && **submitted == *operation {

@@ -28,7 +28,7 @@ pub struct Trace {
 
 /// One step in the life of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TraceStep {
+pub(crate) enum TraceStep {
     /// Their client wrote them to a connection.
     Sent {
         /// The destination broker.

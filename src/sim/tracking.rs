@@ -1,7 +1,7 @@
 //! The engine's bookkeeping of individual records, keys and consumed offsets, used to detect
 //! skipped records and broken key order.
 
-pub mod coverage;
-pub mod key_places;
-pub mod read_order;
-pub mod records;
+pub(crate) mod coverage;
+pub(crate) mod key_places;
+pub(crate) mod read_order;
+pub(crate) mod records;

@@ -25,7 +25,7 @@ use crate::sim::ids::{
 };
 use crate::sim::time::{SimSpan, SimTime};
 
-pub use crate::sim::log::batches::{Content, LogBatch, Stamp};
+pub(crate) use crate::sim::log::batches::{Content, LogBatch};
 
 /// A producer's application and client.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,7 +45,7 @@ pub struct ProducerView {
     /// Producer id and epoch, once assigned.
     pub producer_id: Option<(i64, i16)>,
     /// Records per second that the application tries now, throttle included.
-    pub rate_asked: f64,
+    pub(crate) rate_asked: f64,
     /// Counts since the start of the run.
     pub totals: ProducerTotals,
 }
@@ -69,17 +69,17 @@ pub enum ProcessState {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BufferView {
     /// `buffer.memory`.
-    pub total_bytes: u64,
+    pub(crate) total_bytes: u64,
     /// `buffer-available-bytes`.
-    pub available_bytes: u64,
+    pub(crate) available_bytes: u64,
     /// Bytes of batches that still accept records.
-    pub open_bytes: u64,
+    pub(crate) open_bytes: u64,
     /// Bytes of batches waiting to be drained for the first time.
-    pub ready_bytes: u64,
+    pub(crate) ready_bytes: u64,
     /// Bytes of batches on the wire or at the broker.
-    pub in_flight_bytes: u64,
+    pub(crate) in_flight_bytes: u64,
     /// Bytes of batches waiting to be retried.
-    pub retrying_bytes: u64,
+    pub(crate) retrying_bytes: u64,
     /// Bytes actually written into the batches, as opposed to allocated.
     pub written_bytes: u64,
     /// Batches of all kinds.
@@ -87,9 +87,9 @@ pub struct BufferView {
     /// Records in them.
     pub records: u64,
     /// Threads in `BufferPool.allocate`.
-    pub waiting_threads: u32,
+    pub(crate) waiting_threads: u32,
     /// Age of the oldest batch.
-    pub oldest_batch_age: Option<SimSpan>,
+    pub(crate) oldest_batch_age: Option<SimSpan>,
 }
 
 /// librdkafka's queue: every message from `produce()` until its report is served.
@@ -118,7 +118,7 @@ pub struct QueueView {
     /// Calls of `produce()` that ended in `_QUEUE_FULL` so far.
     pub full: u64,
     /// Age of the oldest message that is not done.
-    pub oldest_age: Option<SimSpan>,
+    pub(crate) oldest_age: Option<SimSpan>,
 }
 
 /// One metric of librdkafka's statistics, with the object that it belongs to.
@@ -140,9 +140,9 @@ pub struct ThreadView {
     /// Its current activity.
     pub state: ThreadState,
     /// Records of an open-loop load that are queued in front of `send()`.
-    pub outside: u64,
+    pub(crate) outside: u64,
     /// Records in its spill queue.
-    pub spilled: u64,
+    pub(crate) spilled: u64,
 }
 
 /// An application thread's current activity.
@@ -178,7 +178,7 @@ pub struct ConnectionView {
     /// The state of the underlying link.
     pub link: LinkState,
     /// Whether a broker's throttle time keeps the client from sending.
-    pub is_throttled: bool,
+    pub(crate) is_throttled: bool,
 }
 
 /// A connection's state, by `ConnectionState` of Kafka's `NetworkClient`.
@@ -213,7 +213,7 @@ pub struct ProducerTotals {
     pub true_wait: SimSpan,
     /// Bytes of Produce requests to brokers of another rack, each attempt counted; 0 while the
     /// producer or the broker has none.
-    pub cross_rack_bytes: u64,
+    pub(crate) cross_rack_bytes: u64,
 }
 
 /// One broker.
@@ -224,26 +224,26 @@ pub struct BrokerView {
     /// Process and registration.
     pub state: BrokerState,
     /// Partitions that it leads.
-    pub leaders: u32,
+    pub(crate) leaders: u32,
     /// Requests received and not yet responded to, including those in purgatory.
     pub requests: u32,
     /// The time until all queued disk writes are done.
     pub disk_backlog: SimSpan,
     /// The current handler time per Produce request, excluding disk time.
-    pub request_time: SimSpan,
+    pub(crate) request_time: SimSpan,
     /// Bytes appended so far, as leader and as follower.
-    pub bytes_appended: u64,
+    pub(crate) bytes_appended: u64,
     /// Produce responses sent so far.
     pub produce_requests: u64,
     /// The total quota throttle time of all producers so far.
-    pub throttled: SimSpan,
+    pub(crate) throttled: SimSpan,
     /// Whether it is also the active controller.
-    pub role: BrokerRole,
+    pub(crate) role: BrokerRole,
 }
 
 /// The role of a broker's process in the controller quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BrokerRole {
+pub(crate) enum BrokerRole {
     /// Only a broker, or a standby controller.
     Broker,
     /// The active controller.
@@ -271,15 +271,15 @@ pub struct PartitionView {
     /// In-sync replicas that acks=all needs: `min(min.insync.replicas, replicas)`.
     pub min_isr: usize,
     /// Eligible leader replicas: those that left the ISR while it was below its minimum.
-    pub elr: Vec<BrokerIndex>,
+    pub(crate) elr: Vec<BrokerIndex>,
     /// The last leader, while the partition has none.
-    pub last_known_leader: Option<BrokerIndex>,
+    pub(crate) last_known_leader: Option<BrokerIndex>,
     /// All replicas, in assignment order.
     pub replicas: Vec<BrokerIndex>,
     /// Replicas that a reassignment is adding.
-    pub adding: Vec<BrokerIndex>,
+    pub(crate) adding: Vec<BrokerIndex>,
     /// Replicas that a reassignment is removing.
-    pub removing: Vec<BrokerIndex>,
+    pub(crate) removing: Vec<BrokerIndex>,
     /// First offset kept.
     pub log_start_offset: u64,
     /// Next offset to be written (LEO of the leader).
@@ -293,9 +293,9 @@ pub struct PartitionView {
     /// Records in the log now.
     pub records_kept: u64,
     /// Bytes appended so far.
-    pub bytes_in: u64,
+    pub(crate) bytes_in: u64,
     /// Batches for it in all accumulators, in flight included.
-    pub queued_batches: u32,
+    pub(crate) queued_batches: u32,
     /// Bytes in those batches.
     pub queued_bytes: u64,
 }
@@ -310,7 +310,7 @@ impl PartitionView {
 
 /// How often a key was sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KeyCount {
+pub(crate) struct KeyCount {
     /// The serialized key.
     pub key: Vec<u8>,
     /// The number of its partition; `None` if its records go to several.
@@ -335,11 +335,11 @@ pub struct ConsumerView {
     /// Its application's current activity.
     pub application: LoopState,
     /// When it last called `poll()`.
-    pub last_poll: SimTime,
+    pub(crate) last_poll: SimTime,
     /// Partitions that it reads, in order.
     pub assigned: Vec<AssignedView>,
     /// Records that are fetched and not yet returned by `poll()`.
-    pub buffered_records: u64,
+    pub(crate) buffered_records: u64,
     /// Records per second that its application can process; `None` takes no time.
     pub rate: Option<f64>,
     /// Counts since the start of the run.
@@ -390,9 +390,9 @@ pub struct ConsumerTotals {
     /// Bytes in them, on disk.
     pub bytes: u64,
     /// Calls of `poll()` that returned records.
-    pub polls: u64,
+    pub(crate) polls: u64,
     /// Fetch responses received.
-    pub fetches: u64,
+    pub(crate) fetches: u64,
 }
 
 /// A group's state at its coordinator, by `ClassicGroupState`.
@@ -430,9 +430,9 @@ pub struct GroupView {
     /// Its generation.
     pub generation: i32,
     /// The broker that coordinates it.
-    pub coordinator: Option<BrokerIndex>,
+    pub(crate) coordinator: Option<BrokerIndex>,
     /// The assignor in use.
-    pub assignor: Option<Assignor>,
+    pub(crate) assignor: Option<Assignor>,
     /// Members at the coordinator.
     pub members: u32,
     /// The number of members without partitions.
@@ -463,7 +463,7 @@ pub struct GroupPartitionView {
     /// The member to which it is assigned.
     pub owner: Option<ConsumerIndex>,
     /// The group's committed offset.
-    pub committed: Option<u64>,
+    pub(crate) committed: Option<u64>,
     /// The next offset that its owner's `poll()` returns.
     pub position: Option<u64>,
     /// First offset that consumers may not read yet.
@@ -501,7 +501,7 @@ impl GroupView {
 
 /// The outcome of an operator's election for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ElectionOutcome {
+pub(crate) enum ElectionOutcome {
     /// A new leader was elected.
     Elected,
     /// The partition already has the leader that it should.
@@ -529,7 +529,7 @@ pub struct TransactionView {
     /// The transactional id.
     pub transactional_id: Arc<str>,
     /// Its coordinator, if there is one.
-    pub coordinator: Option<BrokerIndex>,
+    pub(crate) coordinator: Option<BrokerIndex>,
     /// Its state.
     pub state: TransactionState,
     /// Its producer id and epoch.
@@ -537,9 +537,9 @@ pub struct TransactionView {
     /// Partitions of topics in the transaction.
     pub partitions: Vec<PartitionIndex>,
     /// When the transaction began, or the last one did.
-    pub started: Option<SimTime>,
+    pub(crate) started: Option<SimTime>,
     /// When it last changed.
-    pub updated: SimTime,
+    pub(crate) updated: SimTime,
     /// `transaction.timeout.ms` of its owner.
     pub timeout_ms: u64,
     /// Its latest state transitions, oldest first.
@@ -557,7 +557,7 @@ pub struct TransactionStep {
     pub producer: ProducerIdAndEpoch,
     /// The cause, if the record ends a transaction. `None` otherwise, or if the coordinator died
     /// before reporting it.
-    pub ended_by: Option<EndedBy>,
+    pub(crate) ended_by: Option<EndedBy>,
 }
 
 /// A coordinator's decision to abort a transaction.
@@ -573,7 +573,7 @@ pub(crate) struct Abort {
 
 /// The party that ended a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EndedBy {
+pub(crate) enum EndedBy {
     /// Its owner: `commitTransaction()` or `abortTransaction()`.
     Owner,
     /// Another owner of the id: `initTransactions()`.
@@ -584,7 +584,7 @@ pub enum EndedBy {
 
 /// A client with a transactional id, as it sees itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TransactionalClientView {
+pub(crate) struct TransactionalClientView {
     /// The producer.
     pub producer: ProducerIndex,
     /// Its transactional id.
@@ -592,7 +592,7 @@ pub struct TransactionalClientView {
     /// `TransactionManager.State`, by its name.
     pub state: &'static str,
     /// The producer id and epoch that it holds, which may be fenced.
-    pub owns: Option<ProducerIdAndEpoch>,
+    pub(crate) owns: Option<ProducerIdAndEpoch>,
 }
 
 /// A transactional batch or a marker in a log.

@@ -2,13 +2,13 @@
 
 mod keys;
 mod pace;
-pub mod payload;
+pub(crate) mod payload;
 pub(super) mod replay;
 mod tally;
 
-pub use keys::{HashedKey, KeyHash, KeySource, KeyTable, Target};
-pub use pace::{Pace, Step};
-pub use tally::{KeyTallies, KeyTally};
+pub(crate) use keys::{HashedKey, KeyHash, KeySource, KeyTable, Target};
+pub(crate) use pace::{Pace, Step};
+pub(crate) use tally::{KeyTallies, KeyTally};
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use tally::TallyId;
 
 /// One load's key table, and the tally that counts its records.
 #[derive(Clone, Debug)]
-pub struct LoadKeys {
+pub(crate) struct LoadKeys {
     /// The keys with their targets.
     pub table: Arc<KeyTable>,
     /// Its tally among the [`KeyTallies`].
@@ -29,7 +29,7 @@ pub struct LoadKeys {
 
 /// The keys of every load of every producer, and the empty tallies. Loads with the same keys, sizes
 /// and partitions share one table.
-pub fn keys_of_loads(config: &Config) -> (Vec<Vec<LoadKeys>>, KeyTallies, KeyTables) {
+pub(crate) fn keys_of_loads(config: &Config) -> (Vec<Vec<LoadKeys>>, KeyTallies, KeyTables) {
     let mut tables = KeyTables::default();
     let (tallies, ids) = KeyTallies::new(config);
     let of_producer = |(tables, ids): (Vec<_>, Vec<_>)| {
@@ -64,7 +64,7 @@ pub(super) fn keys_of_added(
 /// A cache of key tables. When a topic grows, the first producer to learn of it builds the new
 /// table, and later ones share it.
 #[derive(Clone, Debug, Default)]
-pub struct KeyTables(Vec<(Kind, Arc<KeyTable>)>);
+pub(crate) struct KeyTables(Vec<(Kind, Arc<KeyTable>)>);
 
 impl KeyTables {
     /// The table of a load, hashed in this way, for a topic with so many partitions.
@@ -123,7 +123,7 @@ impl Kind {
 }
 
 /// The size of a load's `nth` value, from 0; `None` is a null value.
-pub fn value_bytes(values: &ValueConfig, nth: u64, draws: &mut Stream) -> Option<u32> {
+pub(crate) fn value_bytes(values: &ValueConfig, nth: u64, draws: &mut Stream) -> Option<u32> {
     match values {
         ValueConfig::Null => None,
         ValueConfig::Fixed(bytes) => Some(*bytes),

@@ -28,7 +28,7 @@ pub fn bytes_f64(count: f64) -> String {
 }
 
 /// Bytes per second: `5.9 MiB/s`.
-pub fn byte_rate(per_second: f64) -> String {
+pub(crate) fn byte_rate(per_second: f64) -> String {
     format!("{}/s", bytes_f64(per_second))
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn signed_count(value: f64) -> String {
 }
 
 /// A count in at most six cells: `9,999`, `123.4k`, `12.3M`.
-pub fn short(value: f64) -> String {
+pub(crate) fn short(value: f64) -> String {
     let value = value.max(0.0);
     if value < 9_999.5 {
         count(value.round() as u64)

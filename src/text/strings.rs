@@ -2,7 +2,7 @@
 //! "did you mean" suggestions.
 
 /// `text` with its control and invisible characters escaped, so that it is safe for a terminal.
-pub fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
         return text.to_owned();
     }
@@ -37,7 +37,7 @@ pub(crate) const JOINERS: [char; 2] = ['\u{200c}', '\u{200d}'];
 
 /// Whether a character is shown as itself: no control character, and none that reorders or hides.
 /// The two joiners pass.
-pub fn is_harmless(c: char) -> bool {
+pub(crate) fn is_harmless(c: char) -> bool {
     let invisible = matches!(c,
         '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}'
         | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{fffe}' | '\u{ffff}');
@@ -45,7 +45,10 @@ pub fn is_harmless(c: char) -> bool {
 }
 
 /// The known word that `written` is most likely a misspelling of, if one is close enough.
-pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+pub(crate) fn nearest<'a>(
+    written: &str,
+    known: impl IntoIterator<Item = &'a str>,
+) -> Option<&'a str> {
     nearest_of(written, &mut known.into_iter())
 }
 

@@ -15,7 +15,7 @@ const BURST: SimSpan = SimSpan::from_seconds(1);
 
 /// A notable event of a run.
 #[derive(Clone, Copy, Debug)]
-pub struct Cue<'a> {
+pub(crate) struct Cue<'a> {
     /// The simulated time of the event.
     pub at: SimTime,
     /// The event.
@@ -25,7 +25,7 @@ pub struct Cue<'a> {
 
 /// The kind of a cue, with its subject.
 #[derive(Clone, Copy, Debug)]
-pub enum What<'a> {
+pub(crate) enum What<'a> {
     /// A fault, or a consequence of one.
     Fact(&'a Fact),
     /// An alert began to fire.
@@ -75,14 +75,14 @@ impl Cue<'_> {
 }
 
 /// The faults, alerts and steps so far, in time order, without those hidden from the user.
-pub fn so_far<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
+pub(crate) fn so_far<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
     let mut cues = all(scene);
     cues.retain(|cue| !cue.is_hidden(scene));
     cues
 }
 
 /// The first cue after `from` that a presenter pauses at.
-pub fn pause_after<'a>(scene: &Scene<'a>, from: SimTime) -> Option<Cue<'a>> {
+pub(crate) fn pause_after<'a>(scene: &Scene<'a>, from: SimTime) -> Option<Cue<'a>> {
     let mut before: Option<SimTime> = None;
     so_far(scene).into_iter().find(|cue| {
         let is_first = before
@@ -129,7 +129,7 @@ fn all<'a>(scene: &Scene<'a>) -> Vec<Cue<'a>> {
 
 /// Reports each cue once, including decided expectations. A rewind makes later cues new again.
 #[derive(Debug, Default)]
-pub struct News {
+pub(crate) struct News {
     reported: SortedSet<Id>,
     captions: usize,
 }

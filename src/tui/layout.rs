@@ -22,24 +22,24 @@ use ratatui::layout::Rect;
 use crate::tui::state::pane::Pane;
 
 /// The minimum terminal width of the dashboard.
-pub const WIDTH_MIN: u16 = 80;
+pub(crate) const WIDTH_MIN: u16 = 80;
 /// The minimum terminal height of the dashboard: 24 rows, less a multiplexer's status line.
-pub const HEIGHT_MIN: u16 = 23;
+pub(crate) const HEIGHT_MIN: u16 = 23;
 
 /// Lines above an expanded pane. The second is the timeline.
 pub(crate) const HEADER_LINES: u16 = 2;
 
 /// The number of rows that a run has for each pane, which decides how lines are allotted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Wants {
+pub(crate) struct Wants {
     /// Partitions.
     pub partitions: u16,
     /// Brokers and producers together.
-    pub machines: u16,
+    pub(crate) machines: u16,
     /// Consumer groups and their members together.
     pub consumers: u16,
     /// Lines for transactional ids and their lanes; 0 without transactional producers.
-    pub lanes: u16,
+    pub(crate) lanes: u16,
     /// Expectations.
     pub expectations: u16,
     /// Lines of a rehearsal's playbook, which replaces the expectations; otherwise 0.
@@ -48,16 +48,16 @@ pub struct Wants {
 
 impl Wants {
     /// Whether the markers' pane has neither lanes nor consumers to show.
-    pub const fn has_no_markers(self) -> bool {
+    pub(crate) const fn has_no_markers(self) -> bool {
         self.lanes == 0 && self.consumers == 0
     }
 }
 
 /// A rectangle of the dashboard that holds one pane, or several as tabs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Slot {
+pub(crate) struct Slot {
     /// The slot's area including its borders, which it shares with its neighbours.
-    pub outline: Rect,
+    pub(crate) outline: Rect,
     /// The panes that the slot can show.
     pub panes: &'static [Pane],
 }
@@ -66,22 +66,22 @@ pub struct Slot {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dashboard {
     /// Scenario, time, speed, timeline.
-    pub header: Rect,
+    pub(crate) header: Rect,
     /// The area between header and footer.
     pub body: Rect,
     /// The slots that divide the body.
-    pub slots: Vec<Slot>,
+    pub(crate) slots: Vec<Slot>,
     /// Keys, notices, the prompt.
     pub footer: Rect,
 }
 
 /// The height of the latency table, including the blank line above it.
-pub const LATENCY_LINES: u16 = 8;
+pub(crate) const LATENCY_LINES: u16 = 8;
 /// The height of the ledger with one item per line.
-pub const LEDGER_LINES: u16 = 12;
+pub(crate) const LEDGER_LINES: u16 = 12;
 
 /// Whether the terminal is large enough for the dashboard.
-pub const fn is_large_enough(area: Rect) -> bool {
+pub(crate) const fn is_large_enough(area: Rect) -> bool {
     area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
 }
 
@@ -160,7 +160,7 @@ pub(crate) fn rows(area: Rect, upper: u16) -> [Rect; 2] {
 }
 
 /// A box in the middle of `area`, at most this large.
-pub fn centered(area: Rect, width: u16, height: u16) -> Rect {
+pub(crate) fn centered(area: Rect, width: u16, height: u16) -> Rect {
     let width = width.min(area.width);
     let height = height.min(area.height);
     Rect {

@@ -43,7 +43,6 @@ use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::cue;
-use crate::tui::frontend::input::signals;
 use crate::tui::keys::bindings::Context;
 use crate::tui::keys::keymap;
 use crate::tui::render::draw;
@@ -92,7 +91,7 @@ pub struct Run {
     /// Whether frames have a real-time budget.
     pub patience: Patience,
     /// Frames do not advance past this time, so that a script can act exactly there.
-    pub horizon: SimTime,
+    pub(crate) horizon: SimTime,
 }
 
 impl Run {
@@ -143,14 +142,14 @@ impl Run {
     }
 
     /// Puts another run beside this one, as its branch B.
-    pub fn set_beside(&mut self, mut other: Session) {
+    pub(crate) fn set_beside(&mut self, mut other: Session) {
         ask_for_series(&mut other);
         self.other = Some(other);
         self.send(WhatIfMsg::Forked(Branch::A));
     }
 
     /// Whether the rehearsal has been won or lost.
-    pub fn is_decided(&self) -> bool {
+    pub(crate) fn is_decided(&self) -> bool {
         self.model.rehearsal.debrief.is_some() || self.session.verdict() != Verdict::UnderWay
     }
 
@@ -159,7 +158,10 @@ impl Run {
         self.model.rehearsal.debrief.clone().or_else(|| {
             self.session.give_up();
             // An interruption leaves the comparison out.
-            let _progress = supervise("comparing the attempt", signals::ENDING_FLAG.get().cloned());
+            let _progress = supervise(
+                "comparing the attempt",
+                crate::os::interrupt::ENDING_FLAG.get().cloned(),
+            );
             let then = self.session.at_verdict()?;
             Some(summarized(then.compared_debrief()?, &then))
         })

@@ -57,9 +57,9 @@ pub struct Scene<'a> {
     /// The run.
     pub session: &'a Session,
     /// Marks on time axes.
-    pub marks: Vec<Mark>,
+    pub(crate) marks: Vec<Mark>,
     /// The branch that this scene shows, if the run is forked.
-    pub branch: Option<Branch>,
+    pub(crate) branch: Option<Branch>,
     /// The other branch of a fork, or the run before a change. Chart axes are shared with it.
     beside: Option<&'a Session>,
     /// Whether this is the scene of the run beside the dashboard's own.
@@ -81,7 +81,7 @@ impl fmt::Debug for Scene<'_> {
 
 /// Requests the extra time series that panes show. Sampling does not affect the run. Beyond the
 /// session's series limit, panes show a dash.
-pub fn ask_for_series(session: &mut Session) {
+pub(crate) fn ask_for_series(session: &mut Session) {
     session.record_lanes();
     for topic in 0..session
         .simulation()
@@ -142,7 +142,7 @@ impl<'a> Scene<'a> {
     }
 
     /// The scene of the other branch.
-    pub fn other(&self) -> Option<Self> {
+    pub(crate) fn other(&self) -> Option<Self> {
         let beside = self.beside?;
         Some(Self {
             branch: self.branch.map(Branch::other),
@@ -247,13 +247,13 @@ impl<'a> Scene<'a> {
     }
 
     /// Whether the incident's cause is hidden: in a blind or on-call rehearsal, until its verdict.
-    pub fn is_secret(&self) -> bool {
+    pub(crate) fn is_secret(&self) -> bool {
         self.model.is_secret(self.session)
     }
 
     /// Whether a blind rehearsal hides this fact: one that no real operator could observe, such as
     /// a link change or a timeline command. Operator mode hides all but the problems of rules.
-    pub fn hides(&self, at: SimTime, fact: &Fact) -> bool {
+    pub(crate) fn hides(&self, at: SimTime, fact: &Fact) -> bool {
         match fact {
             Fact::RuleProblem(..) => return false,
             _ if fact.is_aside() && self.model.is_on_call() => return true,
@@ -288,7 +288,7 @@ impl<'a> Scene<'a> {
     }
 
     /// The indexes of the rows that pass the pane's filter, in its sort order.
-    pub fn arranged<Row>(
+    pub(crate) fn arranged<Row>(
         &self,
         pane: Pane,
         rows: &[Row],
@@ -301,7 +301,7 @@ impl<'a> Scene<'a> {
     }
 
     /// The thresholds at which alerts on this metric fire.
-    pub fn thresholds(&self, of: Metric) -> Vec<f64> {
+    pub(crate) fn thresholds(&self, of: Metric) -> Vec<f64> {
         let alerts = self.session.playbook().alerts.iter();
         let limits = alerts.flat_map(|alert| match alert.check.metric() {
             Some((metric, bound, None)) if metric == of => match bound {
@@ -383,7 +383,7 @@ impl<'a> Scene<'a> {
     }
 
     /// A producer's name, with its position if there are several: `orders (2 of 5)`.
-    pub fn producer_words(&self, producer: ProducerIndex) -> String {
+    pub(crate) fn producer_words(&self, producer: ProducerIndex) -> String {
         let name = names::producer(self.config(), producer);
         match self.config().producers.len() {
             1 => name.to_owned(),
@@ -458,7 +458,7 @@ impl<'a> Scene<'a> {
     }
 
     /// A metric's mean for each of `cells`; empty if it is not sampled.
-    pub fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
+    pub(crate) fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
         let Some(series) = self.session.insight().series(metric).filter(|_| cells > 0) else {
             return Vec::new();
         };
@@ -471,7 +471,7 @@ impl<'a> Scene<'a> {
     }
 
     /// A metric's mean over the last `span`, if it is sampled and had a value.
-    pub fn recent(&self, metric: Metric, span: SimSpan) -> Option<f64> {
+    pub(crate) fn recent(&self, metric: Metric, span: SimSpan) -> Option<f64> {
         let series = self.session.insight().series(metric)?;
         let span = span.max(series.bucket_span());
         let to = self.now() + SimSpan::from_nanos(1);

@@ -1,8 +1,8 @@
 //! Colours, glyphs and text fitting, shared by all parts of the terminal UI.
 
 pub(super) mod clock;
-pub mod glyph;
+pub(crate) mod glyph;
 pub(super) mod output;
-pub mod shorten;
+pub(crate) mod shorten;
 pub mod text;
 pub mod theme;

@@ -203,7 +203,8 @@ fn recorded(page: &Value) -> Option<Page> {
 
 /// The run, with the metric names of a profile.
 fn open(profile: &str) -> Session {
-    let (name, text) = ("exporter".to_owned(), SCENARIO.to_owned());
+    let name = "exporter".to_owned();
+    let text = SCENARIO.to_owned();
     let overrides = Overrides {
         set: vec![format!("prometheus.naming={profile}")],
         ..Overrides::default()

@@ -22,7 +22,7 @@ pub struct Comparison {
     /// Run B.
     pub b: Side,
     /// When and how the runs diverge; `None` if they never do.
-    pub parting: Option<Parting>,
+    pub(crate) parting: Option<Parting>,
     /// The values that differ, by their path in the report, each as `{"a": …, "b": …}`.
     pub figures: Value,
 }
@@ -40,7 +40,7 @@ impl Comparison {
     }
 
     /// Whether the runs are identical, according to their digests.
-    pub fn is_same(&self) -> bool {
+    pub(crate) fn is_same(&self) -> bool {
         self.a.report.digest == self.b.report.digest
     }
 

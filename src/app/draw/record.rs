@@ -24,7 +24,7 @@ impl Record {
     }
 
     pub(crate) fn has_won(&self, incident: &str) -> bool {
-        self.of(incident).any(|it| it.is_won())
+        self.of(incident).any(Attempt::is_won)
     }
 
     pub(crate) fn wins_with(&self, incident: &str, twist: &Twist) -> usize {

@@ -7,9 +7,9 @@ use crate::os::input;
 use crate::text::strings::escaped;
 
 /// An open input of key lines.
-pub struct Input {
+pub(crate) struct Input {
     /// The input's contents.
-    pub reader: Box<dyn Read>,
+    pub(crate) reader: Box<dyn Read>,
     /// The size in bytes, if known.
     pub bytes: Option<u64>,
     /// The name to use in messages.

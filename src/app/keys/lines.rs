@@ -4,13 +4,13 @@ use std::io::{self, ErrorKind, Read};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The maximum length of a line: the default of `max.request.size`.
-pub const LINE_BYTES_MAX: usize = 1024 * 1024;
+pub(crate) const LINE_BYTES_MAX: usize = 1024 * 1024;
 /// The size of one read.
 const READ_BYTES: usize = 256 * 1024;
 
 /// Why the next line cannot be returned.
 #[derive(Debug)]
-pub enum LineError {
+pub(crate) enum LineError {
     /// Reading failed.
     Unread(io::Error),
     /// The line is longer than [`LINE_BYTES_MAX`].
@@ -20,7 +20,7 @@ pub enum LineError {
 }
 
 /// Splits a reader into lines. A line ends with `\n` or `\r\n`, which the last one may lack.
-pub struct Lines<'a, R> {
+pub(crate) struct Lines<'a, R> {
     input: R,
     interrupted: &'a AtomicBool,
     buffer: Vec<u8>,
@@ -48,7 +48,7 @@ impl<'a, R: Read> Lines<'a, R> {
     }
 
     /// The bytes consumed by the lines returned so far.
-    pub fn bytes_done(&self) -> u64 {
+    pub(crate) fn bytes_done(&self) -> u64 {
         self.bytes_read - (self.end - self.start) as u64
     }
 
@@ -58,7 +58,7 @@ impl<'a, R: Read> Lines<'a, R> {
     }
 
     /// The next line, without its terminator.
-    pub fn next_line(&mut self) -> Result<Option<&[u8]>, LineError> {
+    pub(crate) fn next_line(&mut self) -> Result<Option<&[u8]>, LineError> {
         let mut searched = self.start;
         let line = loop {
             if let Some(at) = memchr::memchr(b'\n', &self.buffer[searched..self.end]) {

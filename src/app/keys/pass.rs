@@ -22,7 +22,7 @@ const QUOTED_CHARS_MAX: usize = 40;
 const KEYS_PER_LOOK: u64 = 32_768;
 
 /// The state of a pass: the flags, a reusable key buffer and the errors so far.
-pub struct Reading<'a> {
+pub(crate) struct Reading<'a> {
     args: &'a KeysArgs,
     /// The name of the input; `None` for keys on the command line.
     name: Option<&'a str>,

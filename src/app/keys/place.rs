@@ -5,15 +5,15 @@ use crate::kafka::rdkafka_partitioner::{Choice, KeyHash, RdkafkaPartitioner};
 
 /// The partitions that the hashes choose for one key, in the order of [`KeyHash::ALL`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Places(pub [u32; KeyHash::ALL.len()]);
+pub(crate) struct Places(pub [u32; KeyHash::ALL.len()]);
 
 /// The hashes of one key.
 #[derive(Clone, Copy, Debug)]
-pub struct Hashes([u32; KeyHash::ALL.len()]);
+pub(crate) struct Hashes([u32; KeyHash::ALL.len()]);
 
 /// A key with its partitions.
 #[derive(Clone, Copy, Debug)]
-pub struct Placed<'a> {
+pub(crate) struct Placed<'a> {
     /// The key as written in the input.
     pub text: &'a [u8],
     /// The serialized key; `None` is a NULL key.
@@ -21,9 +21,9 @@ pub struct Placed<'a> {
     /// The number of records with this key.
     pub records: u64,
     /// Partitions before the topic grows.
-    pub places: Places,
+    pub(crate) places: Places,
     /// Partitions after the topic grows.
-    pub grown: Option<Places>,
+    pub(crate) grown: Option<Places>,
 }
 
 impl Hashes {
@@ -33,7 +33,7 @@ impl Hashes {
     }
 
     /// Each hash modulo `partitions`, which must be at least 1.
-    pub fn places(self, partitions: u32) -> Places {
+    pub(crate) fn places(self, partitions: u32) -> Places {
         Places(self.0.map(|hash| hash % partitions))
     }
 }
@@ -60,7 +60,7 @@ impl Placed<'_> {
     }
 
     /// The key's partition once the topic has grown; `None` without `--grow`.
-    pub fn grown_choice(&self, partitioner: RdkafkaPartitioner) -> Option<Choice> {
+    pub(crate) fn grown_choice(&self, partitioner: RdkafkaPartitioner) -> Option<Choice> {
         Some(self.grown?.choice(partitioner, self.key))
     }
 }

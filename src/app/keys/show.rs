@@ -23,7 +23,7 @@ pub fn width(text: &str) -> usize {
 
 /// Shortens `text` to at most `columns` by cutting out the middle, because keys usually differ at
 /// their ends.
-pub fn fit(text: &str, columns: usize) -> String {
+pub(crate) fn fit(text: &str, columns: usize) -> String {
     if width(text) <= columns {
         return text.to_owned();
     }

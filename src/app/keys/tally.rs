@@ -10,7 +10,7 @@ const LARGEST_MAX: usize = 5;
 
 /// A number of keys and of their records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Amount {
+pub(crate) struct Amount {
     /// The number of keys.
     pub keys: u64,
     /// The number of records.
@@ -25,7 +25,7 @@ impl Amount {
 
     /// The sum of both amounts.
     #[must_use]
-    pub fn plus(self, other: Self) -> Self {
+    pub(crate) fn plus(self, other: Self) -> Self {
         Self {
             keys: self.keys + other.keys,
             records: self.records.saturating_add(other.records),
@@ -35,13 +35,13 @@ impl Amount {
 
 /// A hot key: one with a large record count.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Large {
+pub(crate) struct Large {
     /// The key as written in the input; `None` is a NULL key.
     pub text: Option<Vec<u8>>,
     /// The key's record count.
     pub records: u64,
     /// The partition that each hash chooses.
-    pub places: Places,
+    pub(crate) places: Places,
 }
 
 impl Large {
@@ -64,13 +64,13 @@ pub struct Tally {
     /// NULL keys.
     pub null: Amount,
     /// Empty keys.
-    pub empty: Amount,
+    pub(crate) empty: Amount,
     /// By hash: the non-empty keys that move when the topic grows.
     moved: [Amount; KeyHash::ALL.len()],
     /// Keys that the Java client and librdkafka's default put on different partitions.
-    pub apart: Amount,
+    pub(crate) apart: Amount,
     /// The keys with the largest counts, the largest first.
-    pub largest: Vec<Large>,
+    pub(crate) largest: Vec<Large>,
     /// Whether the numbers of keys are estimates. Those of records never are.
     pub(super) is_estimate: bool,
     /// The lines that were merged into an earlier one.
@@ -86,7 +86,7 @@ struct Spreading {
 
 /// The distribution of all records under one partitioner.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Spread {
+pub(crate) struct Spread {
     /// Records by partition, for the keys that are hashed.
     pub records: Vec<u64>,
     /// Keys that are not hashed: their partition is random or sticky.
@@ -187,7 +187,7 @@ impl Tally {
     }
 
     /// [`Tally::spread`] once the topic has grown; `None` without `--grow`.
-    pub fn grown_spread(&self, partitioner: RdkafkaPartitioner) -> Option<Spread> {
+    pub(crate) fn grown_spread(&self, partitioner: RdkafkaPartitioner) -> Option<Spread> {
         Some(self.spread_over(self.grown.as_ref()?, partitioner))
     }
 
@@ -275,7 +275,7 @@ impl Spread {
     }
 
     /// The partition with the most records, and their number. The first one wins a tie.
-    pub fn fullest(&self) -> Option<(u32, u64)> {
+    pub(crate) fn fullest(&self) -> Option<(u32, u64)> {
         let full = |(_, records): &(usize, &u64)| **records;
         let most = self.records.iter().enumerate().rev().max_by_key(full)?;
         Some((most.0 as u32, *most.1))
@@ -287,7 +287,7 @@ impl Spread {
     }
 
     /// The fullest partition's records divided by the mean; `None` without records.
-    pub fn max_over_mean(&self) -> Option<f64> {
+    pub(crate) fn max_over_mean(&self) -> Option<f64> {
         let mean = self.mean();
         let (_, most) = self.fullest()?;
         (mean > 0.0).then(|| most as f64 / mean)
@@ -295,7 +295,7 @@ impl Spread {
 
     /// The coefficient of variation: standard deviation divided by the mean; `None` without
     /// records.
-    pub fn cv(&self) -> Option<f64> {
+    pub(crate) fn cv(&self) -> Option<f64> {
         let mean = self.mean();
         let squares = self.records.iter().map(|&records| {
             let off = records as f64 - mean;

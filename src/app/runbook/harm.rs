@@ -51,13 +51,11 @@ fn unsimulated(session: &Session) -> Vec<String> {
     let mut keys = SortedSet::<&str>::new();
     let commands = session.journal().iter();
     for command in commands.flat_map(|it| &it.operation.commands) {
-        match command {
-            Command::StoreQuota(_, key, Some(_)) => keys.extend([&key[..]]),
-            _ => {
-                let own = command.unsimulated_keys(session.simulation().config());
-                keys.extend(own.into_iter().map(String::as_str));
-            }
+        if let Command::StoreQuota(_, key, Some(_)) = command {
+            keys.extend([&key[..]]);
         }
+        let own = command.unsimulated_keys(session.simulation().config());
+        keys.extend(own.into_iter().map(String::as_str));
     }
 
     keys.into_iter()

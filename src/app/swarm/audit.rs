@@ -9,13 +9,13 @@ use crate::sim::ids::{PartitionIndex, ProducerIndex};
 
 /// The audit of one producer.
 #[derive(Clone, Debug, Default)]
-pub struct ProducerAudit {
+pub(crate) struct ProducerAudit {
     /// By partition and ordinal.
     pub records: Vec<Vec<Record>>,
     /// Records that failed before they had a partition.
-    pub failed_unassigned: u64,
+    pub(crate) failed_unassigned: u64,
     /// Records that were lost with their process before they had a partition.
-    pub abandoned_unassigned: u64,
+    pub(crate) abandoned_unassigned: u64,
     /// Records that the application gave up after a refusal.
     pub refused: u64,
 }
@@ -27,9 +27,9 @@ pub struct Record {
     pub failed: u8,
     abandoned: u8,
     /// Its number of copies in the log.
-    pub copies: u16,
+    pub(crate) copies: u16,
     /// Whether any leader ever appended it.
-    pub was_appended: bool,
+    pub(crate) was_appended: bool,
 }
 
 /// The outcome of one record.
@@ -69,14 +69,14 @@ impl Record {
         }
     }
 
-    pub fn is_acknowledged(self) -> bool {
+    pub(crate) fn is_acknowledged(self) -> bool {
         self.acknowledged > 0
     }
 }
 
 /// All records of a run.
 #[derive(Clone, Debug)]
-pub struct RecordAudit {
+pub(crate) struct RecordAudit {
     pub producers: Vec<ProducerAudit>,
 }
 
@@ -89,7 +89,7 @@ impl RecordAudit {
     }
 
     /// Records appends and delivery results.
-    pub fn observe(&mut self, flows: &[Flow]) {
+    pub(crate) fn observe(&mut self, flows: &[Flow]) {
         for flow in flows {
             match *flow {
                 Flow::Appended(ref batch) => {
@@ -143,7 +143,7 @@ impl RecordAudit {
     }
 
     /// Counts each record's copies in the logs.
-    pub fn read_logs(&mut self, simulation: &Simulation) {
+    pub(crate) fn read_logs(&mut self, simulation: &Simulation) {
         for audit in &mut self.producers {
             for record in audit.records.iter_mut().flatten() {
                 record.copies = 0;
@@ -185,7 +185,7 @@ impl RecordAudit {
 
 impl ProducerAudit {
     /// The records sent to one partition, by ordinal.
-    pub fn in_partition(&self, partition: PartitionIndex) -> &[Record] {
+    pub(crate) fn in_partition(&self, partition: PartitionIndex) -> &[Record] {
         self.records
             .get(partition.index())
             .map_or(&[], Vec::as_slice)
@@ -214,7 +214,7 @@ impl ProducerAudit {
     }
 
     /// Copies beyond the first, over all records.
-    pub fn duplicates(&self) -> u64 {
+    pub(crate) fn duplicates(&self) -> u64 {
         let copies = self
             .records()
             .map(|(_, _, record)| u64::from(record.copies));

@@ -67,7 +67,7 @@ fn with_batch_history(config: &Config) -> Arc<Config> {
 /// Runs to the end in slices from a nanosecond to a second and a half.
 pub(super) fn observe(config: &Config, seed: u64) -> Observed {
     let mut rng = Random::new(seed, Stream::Slices);
-    let config = &with_batch_history(&config);
+    let config = &with_batch_history(config);
     let mut simulation = Simulation::new(Arc::clone(config));
     let mut audit = RecordAudit::new(config.producers.len());
     let mut watch = Watch::new(&simulation);

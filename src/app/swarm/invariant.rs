@@ -9,7 +9,7 @@ use std::fmt;
 )]
 #[strum(serialize_all = "kebab-case")]
 #[cfg_attr(test, derive(strum::EnumIter))]
-pub enum Invariant {
+pub(crate) enum Invariant {
     /// Every record has at most one delivery result.
     Conservation,
     /// Callback errors match failed records, and sent plus refused records match the load.
@@ -74,7 +74,7 @@ impl Invariant {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Broken {
     /// The violated invariant.
-    pub invariant: Invariant,
+    pub(crate) invariant: Invariant,
     /// A description of the violation.
     pub text: String,
 }

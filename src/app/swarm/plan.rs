@@ -9,7 +9,7 @@ use std::fmt::Write as _;
 use crate::compact::Sort;
 
 /// The time by which all faults have ended, in simulated ms.
-pub const HEALED_MS: u64 = 15_000;
+pub(crate) const HEALED_MS: u64 = 15_000;
 
 /// A generated run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub struct Part {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Episode {
     /// The parts that it depends on.
-    pub about: Vec<String>,
+    pub(crate) about: Vec<String>,
     /// Its commands, in order of time.
     pub steps: Vec<Step>,
 }

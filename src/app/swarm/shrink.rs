@@ -7,11 +7,11 @@
 use super::{Broken, Invariant, Piece, Plan, judge_plan};
 
 /// The maximum number of runs for one minimization.
-pub const RUNS_MAX: u32 = 400;
+pub(crate) const RUNS_MAX: u32 = 400;
 
 /// A minimized plan.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shrunk {
+pub(crate) struct Shrunk {
     /// The smallest plan found.
     pub plan: Plan,
     /// Its violation.
@@ -21,7 +21,7 @@ pub struct Shrunk {
 }
 
 /// Minimizes `plan` while it still violates the invariant of `broken`.
-pub fn shrink(plan: &Plan, broken: &Broken) -> Shrunk {
+pub(crate) fn shrink(plan: &Plan, broken: &Broken) -> Shrunk {
     shrink_by(plan, broken, |plan, invariant| {
         let verdict = judge_plan(plan);
         verdict
@@ -89,7 +89,7 @@ impl Shrunk {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::app::swarm::{Episode, Part, Step};
+    use crate::app::swarm::plan::{Episode, Part, Step};
 
     fn plan(lines: &[&str]) -> Plan {
         let part = |name: &str| Part {

@@ -12,7 +12,7 @@ use super::reassign_partitions::{self, proposal};
 use super::topics::{create, output as topics};
 use super::{ToolOutput, get_offsets, leader_election, query, transactions, writer};
 
-pub use super::topics::output::refusal;
+pub(crate) use super::topics::output::refusal;
 
 /// The output or error of a tool invocation that can fail; `None` for other commands.
 fn command_outcome(

@@ -15,20 +15,20 @@ enum Lookahead {
     NotStarted,
     Running(Task<Option<Findings>>),
     /// It has nothing for a run that is too large to be replayed.
-    Done(Option<Box<Findings>>),
+    Done(Option<Findings>),
 }
 
 impl Lookahead {
     fn findings(&self) -> Option<&Findings> {
         match self {
-            Self::Done(findings) => findings.as_deref(),
+            Self::Done(findings) => findings.as_ref(),
             Self::NotStarted | Self::Running(_) => None,
         }
     }
 
     fn wait(&mut self) -> Option<Findings> {
         *self = match std::mem::take(self) {
-            Self::Running(task) => Self::Done(task.wait().ok().flatten().map(Box::new)),
+            Self::Running(task) => Self::Done(task.wait().ok().flatten()),
             other => other,
         };
         self.findings().cloned()

@@ -66,11 +66,8 @@ impl ReplayOutcome {
         culprits: &[ProducerIndex],
         variation: &Variation,
     ) -> Self {
-        let Session {
-            simulation,
-            insight,
-            ..
-        } = session;
+        let simulation = session.simulation();
+        let insight = session.insight();
         let triage = Triage::of(simulation, insight, Some(culprits));
         // Another seed tests no fix.
         if variation.seed > 0 {

@@ -50,10 +50,10 @@ pub(crate) use history::History;
 pub(crate) use kind::Total;
 #[cfg(test)]
 pub(crate) use kind::reference;
-pub use table::WarningKind;
+pub(crate) use table::WarningKind;
 
 /// The maximum number of warnings kept.
-pub const WARNINGS_MAX: usize = 1_024;
+pub(crate) const WARNINGS_MAX: usize = 1_024;
 
 /// Whether a warning holds now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,7 +103,7 @@ impl Warning {
 
 /// The subjects that a warning's check examines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
+pub(crate) enum Scope {
     /// Every producer.
     Producers,
     /// Every broker.
@@ -130,7 +130,7 @@ impl Checked {
 }
 
 /// The inputs of all warning checks.
-pub struct Checkup<'a> {
+pub(crate) struct Checkup<'a> {
     pub(in crate::insight) simulation: &'a Simulation,
     pub(in crate::insight) producers: &'a [ProducerView],
     pub(in crate::insight) partitions: &'a [PartitionView],
@@ -189,8 +189,6 @@ impl<'a> Checkup<'a> {
 pub struct Warnings {
     raised: Vec<Warning>,
 
-    /// Times that a warning was dropped because [`WARNINGS_MAX`] was reached.
-    unlisted: u64,
     /// The whole second of the last checkup.
     checked: Option<u64>,
 }
@@ -206,11 +204,6 @@ impl Warnings {
         self.raised
             .iter()
             .filter(|warning| warning.standing == Standing::Active)
-    }
-
-    /// How often a warning was dropped because [`WARNINGS_MAX`] was reached.
-    pub fn unlisted(&self) -> u64 {
-        self.unlisted
     }
 
     /// Whether the checks have not yet run in the second of `now`.
@@ -277,8 +270,7 @@ impl Warnings {
                     history,
                 });
             }
-            (None, Some(Checked::Raised(_))) => self.unlisted += 1,
-            (_, None | Some(Checked::Unsure)) => {}
+            (None, Some(Checked::Raised(_))) | (_, None | Some(Checked::Unsure)) => {}
         }
     }
 }

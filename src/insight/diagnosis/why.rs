@@ -60,7 +60,7 @@ pub(crate) use threats::threat_cause;
 pub(crate) use throughput::own_waiting;
 
 /// The maximum number of effects in a chain.
-pub const LINKS_MAX: usize = 12;
+pub(crate) const LINKS_MAX: usize = 12;
 /// The maximum number of chains in a result.
 pub const CHAINS_MAX: usize = 6;
 
@@ -100,7 +100,7 @@ pub struct Link {
 }
 
 /// The distinct times in these chains, in order of appearance. The user can jump to them by number.
-pub fn moments(chains: &[Chain]) -> Vec<SimTime> {
+pub(crate) fn moments(chains: &[Chain]) -> Vec<SimTime> {
     let mut moments: Vec<SimTime> = Vec::new();
     for at in chains.iter().flatten().filter_map(|link| link.at) {
         if !moments.contains(&at) {

@@ -25,7 +25,7 @@ use crate::insight::observation::names;
 use crate::insight::observation::placing::{Placer, Placing, placers};
 
 /// A partition with more than this many times its topic's mean records is flagged.
-pub const FLAG_FACTOR: f64 = 2.0;
+pub(crate) const FLAG_FACTOR: f64 = 2.0;
 /// The minimum mean records per partition for judging the skew of keyed records.
 const SPREAD_RECORDS: u64 = 100;
 /// The minimum mean bytes per partition for judging the skew of keyless records, which stick to one
@@ -48,7 +48,7 @@ const KEY_CHARS_MAX: usize = 40;
 
 /// Why a partition has far more records than the others.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Cause {
+pub(crate) enum Cause {
     /// The application sets the partition explicitly.
     Named,
     /// There are fewer keys than partitions.
@@ -78,16 +78,16 @@ pub enum Cause {
 
 /// A topic that is spread unevenly.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Skew {
+pub(crate) struct Skew {
     /// The degree of skew.
-    pub spread: Spread,
+    pub(crate) spread: Spread,
     /// The cause of the skew.
     pub cause: Cause,
 }
 
 /// The result of a topic's skew analysis.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Finding {
+pub(crate) enum Finding {
     /// There are too few records to judge.
     TooFew,
     /// No partition has more than [`FLAG_FACTOR`] times the mean.
@@ -158,7 +158,7 @@ impl Cause {
     }
 
     /// A short description for a pane: `hot key tenant-1 15.8%`.
-    pub fn brief(&self, config: &Config) -> String {
+    pub(crate) fn brief(&self, config: &Config) -> String {
         match self {
             Self::Named => "explicit partition".to_owned(),
             Self::FewKeys(1) => "only one key".to_owned(),
@@ -368,7 +368,7 @@ fn is_link_slow(simulation: &Simulation, loads: &[Placer<'_>], broker: BrokerInd
 
 /// The slow brokers: those with a write backlog, slow request handlers, or many pending requests
 /// that hold up a producer.
-pub fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
+pub(crate) fn slow_brokers(simulation: &Simulation) -> BTreeSet<BrokerIndex> {
     let brokers = simulation.config().broker_indices();
     let views: Vec<BrokerView> = brokers.map(|index| simulation.broker(index)).collect();
     let requests: u32 = views.iter().map(|view| view.requests).sum();

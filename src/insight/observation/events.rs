@@ -1,7 +1,7 @@
 //! The events of a run, such as a leader change or a failed batch: kinds, messages and the log.
 
-pub mod action;
-pub mod kind;
+pub(crate) mod action;
+pub(crate) mod kind;
 pub mod log;
 pub mod message;
 #[cfg(test)]

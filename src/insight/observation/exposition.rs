@@ -60,7 +60,7 @@ const IDENTIFYING: [&str; 17] = [
 
 /// A monitoring stack's conventions for names and labels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
-pub enum Profile {
+pub(crate) enum Profile {
     /// The names in the metric reference; all are gauges.
     #[default]
     Kdrill,

@@ -7,7 +7,7 @@ use crate::compact::Sort;
 
 /// A set of ordinals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct IntervalSet {
+pub(crate) struct IntervalSet {
     /// `(start, end)`, end excluded.
     intervals: Vec<(u64, u64)>,
 }
@@ -42,7 +42,7 @@ impl IntervalSet {
     }
 
     /// Removes everything below `floor`.
-    pub fn cut_below(&mut self, floor: u64) {
+    pub(crate) fn cut_below(&mut self, floor: u64) {
         let gone = self
             .intervals
             .partition_point(|interval| interval.1 <= floor);
@@ -53,7 +53,7 @@ impl IntervalSet {
     }
 
     /// The number of ordinals of `start..end` in the set. A reversed range is empty.
-    pub fn count_within(&self, start: u64, end: u64) -> u64 {
+    pub(crate) fn count_within(&self, start: u64, end: u64) -> u64 {
         let first = self
             .intervals
             .partition_point(|interval| interval.1 <= start);
@@ -65,14 +65,14 @@ impl IntervalSet {
     }
 
     /// The intervals `(start, end)`, end excluded, in order.
-    pub fn intervals(&self) -> &[(u64, u64)] {
+    pub(crate) fn intervals(&self) -> &[(u64, u64)] {
         &self.intervals
     }
 }
 
 /// A signed count for every ordinal, run-length encoded. The default is 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct CountMap {
+pub(crate) struct CountMap {
     /// `(start, end, number)`, end excluded, number never 0.
     runs: Vec<(u64, u64, i32)>,
 }
@@ -102,7 +102,7 @@ impl CountMap {
     }
 
     /// Removes everything below `floor`.
-    pub fn cut_below(&mut self, floor: u64) {
+    pub(crate) fn cut_below(&mut self, floor: u64) {
         let gone = self.runs.partition_point(|run| run.1 <= floor);
         self.runs.drain(..gone);
         if let Some(first) = self.runs.first_mut() {
@@ -111,17 +111,17 @@ impl CountMap {
     }
 
     /// The number of ordinals in `start..end` with a positive count.
-    pub fn count_positive_within(&self, start: u64, end: u64) -> u64 {
+    pub(crate) fn count_positive_within(&self, start: u64, end: u64) -> u64 {
         self.above(0, start, end).map(|run| run.1 - run.0).sum()
     }
 
     /// The runs with a positive count, clipped to `start..end`.
-    pub fn positive_within(&self, start: u64, end: u64) -> Vec<(u64, u64, i32)> {
+    pub(crate) fn positive_within(&self, start: u64, end: u64) -> Vec<(u64, u64, i32)> {
         self.above(0, start, end).collect()
     }
 
     /// The sum of the positive counts in `start..end`.
-    pub fn sum_within(&self, start: u64, end: u64) -> u64 {
+    pub(crate) fn sum_within(&self, start: u64, end: u64) -> u64 {
         self.above(0, start, end)
             .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs()))
             .sum()
@@ -138,14 +138,14 @@ impl CountMap {
     }
 
     /// The count of one ordinal.
-    pub fn number_of(&self, ordinal: u64) -> i32 {
+    pub(crate) fn number_of(&self, ordinal: u64) -> i32 {
         let index = self.runs.partition_point(|run| run.1 <= ordinal);
         let run = self.runs.get(index).filter(|run| run.0 <= ordinal);
         run.map_or(0, |run| run.2)
     }
 
     /// The end of the last run with a positive count, or 0.
-    pub fn end_positive(&self) -> u64 {
+    pub(crate) fn end_positive(&self) -> u64 {
         self.runs
             .iter()
             .rev()
@@ -154,7 +154,7 @@ impl CountMap {
     }
 
     /// The total of the counts in excess of 1 in `start..end`: the number of duplicates.
-    pub fn surplus_within(&self, start: u64, end: u64) -> u64 {
+    pub(crate) fn surplus_within(&self, start: u64, end: u64) -> u64 {
         self.above(1, start, end)
             .map(|run| (run.1 - run.0) * u64::from(run.2.unsigned_abs() - 1))
             .sum()

@@ -42,8 +42,8 @@ use crate::sim::{Cuts, Simulation, Sparse, cache};
 pub(crate) use aborted::Aborted;
 pub use audit::Audit;
 pub use cause::DuplicateCause;
-pub use entry::RUNS_MAX;
-pub use tally::{Account, LedgerField, Tally};
+pub use tally::Tally;
+pub(crate) use tally::{Account, LedgerField};
 
 use cause::Identity;
 use entry::{Confirmation, Entry};
@@ -119,7 +119,7 @@ impl Ledger {
     }
 
     /// Adds a producer with this client configuration.
-    pub fn add_producer(&mut self, client: &ClientConfig) {
+    pub(crate) fn add_producer(&mut self, client: &ClientConfig) {
         self.confirmation.push(confirmation(client));
         self.identities.push(Identity::new(client.is_idempotent()));
         self.tallies.push(Tally::default());

@@ -200,7 +200,7 @@ fn commanded_rates(config: &Config) -> SortedMap<ProducerIndex, f64> {
         .timeline
         .iter()
         .flat_map(|(_, it)| it.commands.iter());
-    for assignment in steps.flat_map(|it| it.effects(&config).assignments) {
+    for assignment in steps.flat_map(|it| it.effects(config).assignments) {
         if let Property::Setting(PropertyOwner::Host(Peer::Producer(producer)), key) =
             assignment.property
             && key == RATE

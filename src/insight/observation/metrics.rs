@@ -3,17 +3,17 @@
 //! `registry` defines every metric. A `Metric` is one definition applied to one `Subject`; paths,
 //! sampling, expectations and exports all work on that.
 
-pub mod inventory;
+pub(crate) mod inventory;
 mod keyed;
-pub mod latency;
+pub(crate) mod latency;
 mod listing;
 pub mod path;
 pub(crate) mod pattern;
-pub mod reading;
+pub(crate) mod reading;
 mod real;
 pub(crate) mod registry;
-pub mod sampler;
-pub mod series;
+pub(crate) mod sampler;
+pub(crate) mod series;
 pub(crate) mod subject;
 pub(crate) mod transactions;
 
@@ -24,4 +24,4 @@ pub use registry::Metric;
 pub use registry::cluster::PartitionMetric;
 pub(crate) use registry::cluster::{BrokerMetric, TopicMetric};
 pub(crate) use registry::consumer::GroupMetric;
-pub use registry::producer::OwnMetric;
+pub(crate) use registry::producer::OwnMetric;

@@ -65,7 +65,7 @@ pub fn consumer(config: &Config, consumer: ConsumerIndex) -> String {
 }
 
 /// The name of a transactional call in the producer's client library.
-pub fn transactional_call(
+pub(crate) fn transactional_call(
     config: &Config,
     producer: ProducerIndex,
     operation: AwaitedOperation,
@@ -96,7 +96,7 @@ pub fn partition(config: &Config, partition: PartitionIndex) -> String {
 }
 
 /// A partition as `TOPIC-N`, whether it exists already or not.
-pub fn topic_partition(config: &Config, name: TopicPartition) -> String {
+pub(crate) fn topic_partition(config: &Config, name: TopicPartition) -> String {
     config.partition_name(name)
 }
 
@@ -126,7 +126,7 @@ pub fn numbers(numbers: &[u32]) -> String {
 }
 
 /// A node as the client's log shows it: bootstrap addresses are `-1`, `-2`, ….
-pub fn node(config: &Config, node: Node) -> String {
+pub(crate) fn node(config: &Config, node: Node) -> String {
     match node {
         Node::Bootstrap(index) => format!("-{}", index.index() + 1),
         Node::Broker(index) => broker(config, index),
@@ -144,7 +144,7 @@ pub(in crate::insight) fn quoted_peer(config: &Config, end: Peer) -> String {
 }
 
 /// The display name of one end of a link.
-pub fn peer(config: &Config, peer: Peer) -> String {
+pub(crate) fn peer(config: &Config, peer: Peer) -> String {
     match peer {
         Peer::Producer(index) => format!("producer {}", producer(config, index)),
         Peer::Broker(index) => format!("broker {}", broker(config, index)),

@@ -17,7 +17,7 @@ const KEYS_SAMPLED_MAX: usize = 64;
 
 /// How a load chooses the partition of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Placing<'a> {
+pub(crate) enum Placing<'a> {
     /// The Java client's partitioner.
     Java(&'a PartitionerSettings),
     /// librdkafka's partitioner.
@@ -125,11 +125,11 @@ impl<'a> Placing<'a> {
 
 /// A load that writes to a topic, with its partitioning.
 #[derive(Clone, Copy, Debug)]
-pub struct Placer<'a> {
+pub(crate) struct Placer<'a> {
     /// The producer that runs the load.
     pub producer: ProducerIndex,
     /// How the load's records are partitioned.
-    pub placing: Placing<'a>,
+    pub(crate) placing: Placing<'a>,
     /// The load's configuration.
     pub load: &'a LoadConfig,
 }
@@ -149,18 +149,18 @@ impl<'a> Placer<'a> {
     }
 
     /// Whether keys determine the partition, in a topic with this many partitions.
-    pub fn is_keyed(&self, partitions: u32) -> bool {
+    pub(crate) fn is_keyed(&self, partitions: u32) -> bool {
         self.placing.is_decided_by(&self.load.keys, partitions)
     }
 
     /// Whether neither a key nor the application determines the partition.
-    pub fn is_free(&self, partitions: u32) -> bool {
+    pub(crate) fn is_free(&self, partitions: u32) -> bool {
         !matches!(self.placing, Placing::Named(_)) && !self.is_keyed(partitions)
     }
 }
 
 /// All loads of a topic, in order of their producers.
-pub fn placers(config: &Config, topic: TopicIndex) -> impl Iterator<Item = Placer<'_>> {
+pub(crate) fn placers(config: &Config, topic: TopicIndex) -> impl Iterator<Item = Placer<'_>> {
     let producers = (0_u16..).map(ProducerIndex).zip(&config.producers);
     producers.flat_map(move |(index, producer)| {
         let loads = producer.loads.iter().filter(move |it| it.topic == topic);

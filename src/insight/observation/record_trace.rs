@@ -1,5 +1,5 @@
 //! Record traces: the history of an individual record, as the `follow KEY` command shows it.
 
-pub mod batch_history;
-pub mod record;
+pub(crate) mod batch_history;
+pub(crate) mod record;
 mod transaction;

@@ -53,7 +53,7 @@ impl Curve {
     }
 
     /// A fixed compression ratio, in millionths, plus the codec's framing.
-    pub fn of_ratio(codec: Codec, ratio_ppm: u32) -> io::Result<Self> {
+    pub(crate) fn of_ratio(codec: Codec, ratio_ppm: u32) -> io::Result<Self> {
         const MILLION: u64 = 1_000_000;
         let nothing = Point::of_nothing(codec)?;
         let compressed = nothing.compressed + u64::from(ratio_ppm);
@@ -67,7 +67,7 @@ impl Curve {
     }
 
     /// The mean of these curves, for equally likely kinds of batch. `None` if there are none.
-    pub fn average(curves: &[Self]) -> Option<Self> {
+    pub(crate) fn average(curves: &[Self]) -> Option<Self> {
         let [first, rest @ ..] = curves else {
             return None;
         };

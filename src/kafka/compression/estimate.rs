@@ -26,7 +26,7 @@ impl Estimate {
     pub const EXACT: Self = Self(None);
 
     /// By this ratio of compressed to uncompressed bytes, above 0.
-    pub const fn by_ratio(ratio: f32) -> Self {
+    pub(crate) const fn by_ratio(ratio: f32) -> Self {
         Self(NonZeroU32::new(ratio.to_bits()))
     }
 

@@ -41,7 +41,7 @@ pub fn compression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
 
 /// Nanoseconds to decompress data that expands to `plain_bytes` bytes.
 #[inline]
-pub fn decompression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
+pub(crate) fn decompression_time_ns(codec: CompressionType, plain_bytes: u64) -> u64 {
     time_ns(decompression_rate(codec), plain_bytes)
 }
 

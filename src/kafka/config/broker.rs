@@ -7,7 +7,7 @@
 //!
 //! Source: `AbstractKafkaConfig` and the `*Config` classes that it gathers.
 
-pub mod dynamic;
+pub(crate) mod dynamic;
 mod table;
 
 use std::sync::LazyLock;

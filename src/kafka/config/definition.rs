@@ -18,7 +18,7 @@ pub struct ConfigKey {
     /// What the value is parsed as.
     pub kind: ValueKind,
     /// What values are admitted.
-    pub valid: Valid,
+    pub(crate) valid: Valid,
     /// The first release line that has the key.
     pub since: Line,
     /// What it does, in one sentence.
@@ -64,7 +64,7 @@ impl ValueKind {
 
 /// What values a key admits, beyond its kind (`ConfigDef.Validator`).
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Valid {
+pub(crate) enum Valid {
     /// Any value.
     Any,
     /// Integers of at least this value.
@@ -209,7 +209,7 @@ impl ConfigKey {
     }
 
     /// Whether it must be set.
-    pub fn is_required(&self) -> bool {
+    pub(crate) fn is_required(&self) -> bool {
         self.default == DefaultValue::Required
     }
 

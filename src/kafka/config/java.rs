@@ -26,7 +26,7 @@ use super::definition::ConfigKey;
 use super::values::Values;
 use super::{ConfigProblem, Note, NoteKind, key_note, not_modelled};
 
-pub use custom_partitioner::{CUSTOM_CLASSES, CustomClass};
+pub(crate) use custom_partitioner::CUSTOM_CLASSES;
 
 const PARTITIONER_CLASS: &str = "partitioner.class";
 

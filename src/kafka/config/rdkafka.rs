@@ -27,7 +27,8 @@ use super::values::Values;
 use super::{ConfigError, ConfigProblem, Note, NoteKind, RdkafkaCall, nearest_name};
 use crate::compact::SortedMap;
 
-pub use property::{Level, Property, Role, Standing};
+pub use property::Property;
+pub(crate) use property::{Level, Role, Standing};
 
 const ACKS: &str = "request.required.acks";
 

@@ -108,7 +108,7 @@ fn visibility(key: &ConfigKey) -> Visibility {
 }
 
 /// Whether the value of this key must be hidden. That includes every unknown key.
-pub fn is_secret(key: &str) -> bool {
+pub(crate) fn is_secret(key: &str) -> bool {
     KEYS.get(key).is_none_or(|it| *it == Visibility::Hidden)
 }
 

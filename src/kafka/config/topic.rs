@@ -134,7 +134,7 @@ pub(crate) fn fixed_key(changes: &[(String, Option<String>)]) -> Option<&str> {
 }
 
 /// A topic's settings after `changes`. A key with no value reverts to the broker's default.
-pub fn altered(
+pub(crate) fn altered(
     version: KafkaVersion,
     current: &TopicSettings,
     broker_defaults: &TopicSettings,

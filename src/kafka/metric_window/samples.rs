@@ -9,7 +9,7 @@ use super::super::version::KafkaVersion;
 ///
 /// Source: `MetricConfig`, from `metrics.num.samples` and `metrics.sample.window.ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MetricWindow {
+pub(crate) struct MetricWindow {
     num_samples: u32,
     window_ms: u64,
     staleness: Staleness,
@@ -36,7 +36,7 @@ impl MetricWindow {
     }
 
     /// The windows of a client of this version.
-    pub fn of_version(version: KafkaVersion, num_samples: u32, window_ms: u64) -> Self {
+    pub(crate) fn of_version(version: KafkaVersion, num_samples: u32, window_ms: u64) -> Self {
         let mut window = Self::new(num_samples, window_ms);
         if !version.at_least(3, 8) {
             window.staleness = Staleness::SinceStart;

@@ -9,11 +9,11 @@ use super::topic::TopicSettings;
 #[derive(Clone, Debug, PartialEq)]
 pub struct BrokerSettings {
     /// `num.partitions` of a topic that is created without a number.
-    pub num_partitions: u32,
+    pub(crate) num_partitions: u32,
     /// `default.replication.factor`.
-    pub default_replication_factor: u16,
+    pub(crate) default_replication_factor: u16,
     /// `auto.create.topics.enable`.
-    pub auto_create_topics: bool,
+    pub(crate) auto_create_topics: bool,
     /// `controlled.shutdown.enable`: a stopping broker hands its leaderships over first.
     pub controlled_shutdown: bool,
     /// How requests are taken and served.
@@ -21,13 +21,13 @@ pub struct BrokerSettings {
     /// How followers replicate.
     pub replication: ReplicationSettings,
     /// How the controller watches brokers and elects leaders.
-    pub controller: ControllerSettings,
+    pub(crate) controller: ControllerSettings,
     /// How transactions are coordinated.
     pub transactions: TransactionSettings,
     /// How consumer groups are coordinated.
     pub groups: GroupSettings,
     /// `log.retention.check.interval.ms`: how often old segments are looked for.
-    pub retention_check_interval_ms: u64,
+    pub(crate) retention_check_interval_ms: u64,
     /// The defaults for topic configuration.
     pub topic_defaults: TopicSettings,
 }
@@ -36,17 +36,17 @@ pub struct BrokerSettings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestSettings {
     /// `num.io.threads`.
-    pub num_io_threads: u32,
+    pub(crate) num_io_threads: u32,
     /// `queued.max.requests`.
-    pub queued_max_requests: u32,
+    pub(crate) queued_max_requests: u32,
     /// `request.timeout.ms` of the broker as a client.
     pub request_timeout_ms: u64,
     /// `connections.max.idle.ms`.
     pub connections_max_idle_ms: u64,
     /// `quota.window.num`.
-    pub quota_window_num: u32,
+    pub(crate) quota_window_num: u32,
     /// `quota.window.size.seconds`.
-    pub quota_window_size_seconds: u32,
+    pub(crate) quota_window_size_seconds: u32,
 }
 
 /// How followers replicate from their leaders.
@@ -55,73 +55,73 @@ pub struct ReplicationSettings {
     /// `replica.lag.time.max.ms`: a follower that lags for longer leaves the ISR.
     pub lag_time_max_ms: u64,
     /// `replica.fetch.wait.max.ms`: how long an empty fetch waits for data.
-    pub fetch_wait_max_ms: u64,
+    pub(crate) fetch_wait_max_ms: u64,
     /// `replica.fetch.max.bytes` of one partition.
-    pub fetch_max_bytes: u32,
+    pub(crate) fetch_max_bytes: u32,
     /// `replica.fetch.response.max.bytes`.
-    pub fetch_response_max_bytes: u32,
+    pub(crate) fetch_response_max_bytes: u32,
     /// `replica.fetch.backoff.ms`.
-    pub fetch_backoff_ms: u64,
+    pub(crate) fetch_backoff_ms: u64,
 }
 
 /// How the controller watches brokers and elects leaders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ControllerSettings {
+pub(crate) struct ControllerSettings {
     /// `broker.heartbeat.interval.ms`.
-    pub broker_heartbeat_interval_ms: u64,
+    pub(crate) broker_heartbeat_interval_ms: u64,
     /// `broker.session.timeout.ms`: a broker silent for longer is fenced.
-    pub broker_session_timeout_ms: u64,
+    pub(crate) broker_session_timeout_ms: u64,
     /// `auto.leader.rebalance.enable`: leadership returns to preferred replicas.
-    pub auto_leader_rebalance: bool,
+    pub(crate) auto_leader_rebalance: bool,
     /// `leader.imbalance.check.interval.seconds`.
-    pub leader_imbalance_check_interval_seconds: u64,
+    pub(crate) leader_imbalance_check_interval_seconds: u64,
     /// `unclean.leader.election.interval.ms` (internal).
-    pub unclean_leader_election_interval_ms: u64,
+    pub(crate) unclean_leader_election_interval_ms: u64,
     /// `controller.quorum.append.linger.ms`.
-    pub append_linger_ms: u64,
+    pub(crate) append_linger_ms: u64,
     /// `controller.quorum.election.timeout.ms`.
-    pub election_timeout_ms: u64,
+    pub(crate) election_timeout_ms: u64,
     /// `controller.quorum.fetch.timeout.ms`.
-    pub fetch_timeout_ms: u64,
+    pub(crate) fetch_timeout_ms: u64,
 }
 
 /// How transactions are coordinated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionSettings {
     /// `transaction.state.log.num.partitions`.
-    pub state_log_num_partitions: u32,
+    pub(crate) state_log_num_partitions: u32,
     /// `transaction.state.log.replication.factor`.
-    pub state_log_replication_factor: u16,
+    pub(crate) state_log_replication_factor: u16,
     /// `transaction.state.log.min.isr`.
-    pub state_log_min_isr: u32,
+    pub(crate) state_log_min_isr: u32,
     /// `transaction.max.timeout.ms`: the longest `transaction.timeout.ms` of a producer.
-    pub max_timeout_ms: u64,
+    pub(crate) max_timeout_ms: u64,
     /// `transactional.id.expiration.ms`.
-    pub id_expiration_ms: u64,
+    pub(crate) id_expiration_ms: u64,
     /// `transaction.abort.timed.out.transaction.cleanup.interval.ms`: how often overdue
     /// transactions are looked for.
-    pub abort_timed_out_interval_ms: u64,
+    pub(crate) abort_timed_out_interval_ms: u64,
     /// `transaction.partition.verification.enable` (KIP-890).
-    pub partition_verification: bool,
+    pub(crate) partition_verification: bool,
     /// `add.partitions.to.txn.retry.backoff.ms` within the broker.
-    pub add_partitions_retry_backoff_ms: u64,
+    pub(crate) add_partitions_retry_backoff_ms: u64,
     /// `add.partitions.to.txn.retry.backoff.max.ms` within the broker.
-    pub add_partitions_retry_backoff_max_ms: u64,
+    pub(crate) add_partitions_retry_backoff_max_ms: u64,
     /// `producer.id.expiration.ms`.
-    pub producer_id_expiration_ms: u64,
+    pub(crate) producer_id_expiration_ms: u64,
     /// `producer.id.expiration.check.interval.ms` (internal).
-    pub producer_id_expiration_check_interval_ms: u64,
+    pub(crate) producer_id_expiration_check_interval_ms: u64,
 }
 
 /// How consumer groups are coordinated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GroupSettings {
     /// `offsets.topic.num.partitions`.
-    pub offsets_num_partitions: u32,
+    pub(crate) offsets_num_partitions: u32,
     /// `offsets.topic.replication.factor`.
-    pub offsets_replication_factor: u16,
+    pub(crate) offsets_replication_factor: u16,
     /// `group.initial.rebalance.delay.ms`.
-    pub initial_rebalance_delay_ms: u64,
+    pub(crate) initial_rebalance_delay_ms: u64,
 }
 
 impl BrokerSettings {

@@ -19,25 +19,25 @@ pub struct ConsumerSettings {
     /// `client.id`; `None` if the client names itself after its group.
     pub client_id: Option<String>,
     /// `session.timeout.ms`.
-    pub session_timeout_ms: u64,
+    pub(crate) session_timeout_ms: u64,
     /// `heartbeat.interval.ms`, below the session's timeout.
-    pub heartbeat_interval_ms: u64,
+    pub(crate) heartbeat_interval_ms: u64,
     /// `max.poll.interval.ms`, at least 1.
-    pub max_poll_interval_ms: u64,
+    pub(crate) max_poll_interval_ms: u64,
     /// `max.poll.records`, at least 1.
-    pub max_poll_records: u32,
+    pub(crate) max_poll_records: u32,
     /// The limits of one Fetch request.
-    pub fetch: FetchSettings,
+    pub(crate) fetch: FetchSettings,
     /// `auto.commit.interval.ms`; `None` without `enable.auto.commit`.
-    pub auto_commit_interval_ms: Option<u64>,
+    pub(crate) auto_commit_interval_ms: Option<u64>,
     /// `auto.offset.reset`.
-    pub offset_reset: OffsetReset,
+    pub(crate) offset_reset: OffsetReset,
     /// `partition.assignment.strategy`, in order of preference.
-    pub assignors: Vec<Assignor>,
+    pub(crate) assignors: Vec<Assignor>,
     /// `metadata.max.age.ms`.
-    pub metadata_max_age_ms: u64,
+    pub(crate) metadata_max_age_ms: u64,
     /// `allow.auto.create.topics`, which is sent in Metadata requests.
-    pub topic_creation: TopicCreation,
+    pub(crate) topic_creation: TopicCreation,
     /// `request.timeout.ms`.
     pub request_timeout_ms: u64,
     /// The exponential retry backoff; constant before 3.7.
@@ -54,22 +54,22 @@ pub struct ConsumerSettings {
 
 /// The limits of one Fetch request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct FetchSettings {
+pub(crate) struct FetchSettings {
     /// `fetch.min.bytes`.
-    pub min_bytes: u32,
+    pub(crate) min_bytes: u32,
     /// `fetch.max.bytes`.
-    pub max_bytes: u32,
+    pub(crate) max_bytes: u32,
     /// `fetch.max.wait.ms`.
-    pub max_wait_ms: u64,
+    pub(crate) max_wait_ms: u64,
     /// `max.partition.fetch.bytes`.
-    pub max_partition_bytes: u32,
+    pub(crate) max_partition_bytes: u32,
     /// `isolation.level`.
     pub isolation: IsolationLevel,
 }
 
 /// Which records of transactions a consumer sees (`isolation.level`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum IsolationLevel {
+pub(crate) enum IsolationLevel {
     /// All of them, up to the high watermark.
     ReadUncommitted,
     /// Those of committed transactions, up to the last stable offset.
@@ -89,7 +89,7 @@ pub enum OffsetReset {
 
 /// Whether a Metadata request may create a topic (`allow.auto.create.topics`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TopicCreation {
+pub(crate) enum TopicCreation {
     /// It may, if the broker has `auto.create.topics.enable`.
     Allowed,
     /// Never.
@@ -129,7 +129,7 @@ impl Assignor {
     }
 
     /// The class, with its package.
-    pub const fn class(self) -> &'static str {
+    pub(crate) const fn class(self) -> &'static str {
         match self {
             Self::Range => "org.apache.kafka.clients.consumer.RangeAssignor",
             Self::RoundRobin => "org.apache.kafka.clients.consumer.RoundRobinAssignor",
@@ -142,7 +142,7 @@ impl Assignor {
 
     /// Whether members keep their partitions while the group rebalances
     /// (`RebalanceProtocol.COOPERATIVE`).
-    pub const fn is_cooperative(self) -> bool {
+    pub(crate) const fn is_cooperative(self) -> bool {
         matches!(self, Self::CooperativeSticky)
     }
 }
@@ -192,7 +192,7 @@ impl ConsumerSettings {
 
     /// Whether all partitions are given up before the group rebalances: as soon as one of the
     /// assignors needs it (`ConsumerCoordinator`: the highest protocol that all support).
-    pub fn is_eager(&self) -> bool {
+    pub(crate) fn is_eager(&self) -> bool {
         !self
             .assignors
             .iter()

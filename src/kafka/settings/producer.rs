@@ -22,7 +22,7 @@ pub struct JavaProducerSettings {
     /// `client.id`; `None` if the client numbers itself (`producer-1` …).
     pub client_id: Option<String>,
     /// `client.rack`, since 4.4; `None` if it is empty.
-    pub client_rack: Option<String>,
+    pub(crate) client_rack: Option<String>,
     /// `acks`.
     pub acks: Acks,
     /// Whether the producer is idempotent in the end (`enable.idempotence` and its conflicts).
@@ -173,7 +173,7 @@ pub struct PartitionerSettings {
     /// `partitioner.availability.timeout.ms`; 0 is off.
     pub availability_timeout_ms: u64,
     /// `client.rack` where `partitioner.rack.aware` prefers leaders there (KIP-1123, since 4.4).
-    pub preferred_rack: Option<String>,
+    pub(crate) preferred_rack: Option<String>,
 }
 
 /// What a client does when it can reach none of the brokers that it knows
@@ -267,7 +267,7 @@ impl PartitionerSettings {
 
 impl PartitionerSettings {
     /// The partition of every record with this key; `None` if the key alone does not decide.
-    pub fn partition_of(&self, key: &[u8], partitions: u32) -> Option<u32> {
+    pub(crate) fn partition_of(&self, key: &[u8], partitions: u32) -> Option<u32> {
         match &self.class {
             PartitionerClass::Custom(class) => {
                 let destination = class.destination(Some(key));
@@ -285,7 +285,7 @@ impl PartitionerSettings {
 impl PartitionerClass {
     /// Whether keyed records are partitioned by the default murmur2 hash.
     #[inline]
-    pub const fn hashes_keys(&self) -> bool {
+    pub(crate) const fn hashes_keys(&self) -> bool {
         match self {
             Self::BuiltIn | Self::StickyByBatch | Self::KeylessRoundRobin => true,
             Self::RoundRobin | Self::UniformSticky | Self::Custom(_) => false,
@@ -293,7 +293,7 @@ impl PartitionerClass {
     }
 
     /// The rule that a client of this version follows without `partitioner.class`.
-    pub fn default_of(version: KafkaVersion) -> Self {
+    pub(crate) fn default_of(version: KafkaVersion) -> Self {
         if version.at_least(3, 3) {
             Self::BuiltIn
         } else if version.at_least(2, 4) {

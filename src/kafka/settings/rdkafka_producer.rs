@@ -253,7 +253,7 @@ impl RdkafkaProducerSettings {
 
 impl RdkafkaConnectionSettings {
     /// The default settings.
-    pub const DEFAULT: Self = Self {
+    pub(crate) const DEFAULT: Self = Self {
         socket_timeout_ms: 60_000,
         socket_fails_max: Some(1),
         setup_timeout_ms: 30_000,
@@ -265,7 +265,7 @@ impl RdkafkaConnectionSettings {
 
 impl RdkafkaMetadataSettings {
     /// The default settings.
-    pub const DEFAULT: Self = Self {
+    pub(crate) const DEFAULT: Self = Self {
         refresh_interval_ms: Some(300_000),
         max_age_ms: 900_000,
         refresh_fast_interval_ms: 100,

@@ -10,33 +10,33 @@ pub struct TopicSettings {
     /// `min.insync.replicas`, at least 1.
     pub min_insync_replicas: u32,
     /// `unclean.leader.election.enable`.
-    pub unclean_leader_election: bool,
+    pub(crate) unclean_leader_election: bool,
     /// `max.message.bytes` (broker: `message.max.bytes`): the largest batch, in bytes.
-    pub max_message_bytes: u32,
+    pub(crate) max_message_bytes: u32,
     /// `cleanup.policy`.
-    pub cleanup_policy: CleanupPolicy,
+    pub(crate) cleanup_policy: CleanupPolicy,
     /// `retention.ms`; `None` for −1, which is for ever.
     pub retention_ms: Option<u64>,
     /// `retention.bytes` of one partition; `None` for −1, which is no limit.
     pub retention_bytes: Option<u64>,
     /// `segment.bytes`.
-    pub segment_bytes: u32,
+    pub(crate) segment_bytes: u32,
     /// `segment.ms`.
-    pub segment_ms: u64,
+    pub(crate) segment_ms: u64,
     /// `message.timestamp.type`.
     pub timestamp_type: TimestampType,
     /// `message.timestamp.before.max.ms`: how far a timestamp may lie in the past.
-    pub timestamp_before_max_ms: u64,
+    pub(crate) timestamp_before_max_ms: u64,
     /// `message.timestamp.after.max.ms`: how far a timestamp may lie in the future.
-    pub timestamp_after_max_ms: u64,
+    pub(crate) timestamp_after_max_ms: u64,
     /// `min.cleanable.dirty.ratio`, 0 to 1.
-    pub min_cleanable_dirty_ratio: f64,
+    pub(crate) min_cleanable_dirty_ratio: f64,
     /// `delete.retention.ms`: how long a tombstone outlives its cleaning.
-    pub delete_retention_ms: u64,
+    pub(crate) delete_retention_ms: u64,
     /// `min.compaction.lag.ms`.
-    pub min_compaction_lag_ms: u64,
+    pub(crate) min_compaction_lag_ms: u64,
     /// `max.compaction.lag.ms`.
-    pub max_compaction_lag_ms: u64,
+    pub(crate) max_compaction_lag_ms: u64,
     /// `compression.type` with `compression.{gzip,lz4,zstd}.level`: how batches are stored.
     pub compression: StoredCompression,
 }
@@ -53,7 +53,7 @@ pub enum StoredCompression {
 
 /// How old data is removed (`cleanup.policy`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum CleanupPolicy {
+pub(crate) enum CleanupPolicy {
     /// `delete`: old segments are deleted.
     Delete,
     /// `compact`: the latest record of each key stays.
@@ -66,12 +66,12 @@ pub enum CleanupPolicy {
 
 impl CleanupPolicy {
     /// Whether records superseded by a later one with the same key are removed.
-    pub const fn compacts(self) -> bool {
+    pub(crate) const fn compacts(self) -> bool {
         matches!(self, Self::Compact | Self::CompactAndDelete)
     }
 
     /// Whether old segments are removed.
-    pub const fn deletes(self) -> bool {
+    pub(crate) const fn deletes(self) -> bool {
         matches!(self, Self::Delete | Self::CompactAndDelete)
     }
 }
@@ -88,7 +88,7 @@ pub enum TimestampType {
 impl StoredCompression {
     /// The stored codec of a batch that was produced with `sent`.
     #[inline]
-    pub const fn of_batch(self, sent: CompressionType) -> CompressionType {
+    pub(crate) const fn of_batch(self, sent: CompressionType) -> CompressionType {
         match self {
             Self::AsSent => sent,
             Self::With(compression) => compression.codec,

@@ -10,7 +10,7 @@ use crate::tui::style::theme::ThemeName;
 
 /// What the picture stands on.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
-pub enum Background {
+pub(crate) enum Background {
     /// Light text on a dark background.
     #[default]
     Dark,
@@ -20,7 +20,7 @@ pub enum Background {
 
 impl Background {
     /// The background that a theme requires; `None` if it suits both.
-    pub const fn wanted_by(theme: ThemeName) -> Option<Self> {
+    pub(crate) const fn wanted_by(theme: ThemeName) -> Option<Self> {
         match theme {
             ThemeName::Light => Some(Self::Light),
             ThemeName::Dark | ThemeName::HighContrast => Some(Self::Dark),
@@ -30,7 +30,7 @@ impl Background {
 
     /// The foreground, the background and the colon-separated 16-colour palette, for an asciicast
     /// header.
-    pub fn terminal_theme(self) -> [String; 3] {
+    pub(crate) fn terminal_theme(self) -> [String; 3] {
         let hex = |(red, green, blue): (u8, u8, u8)| format!("#{red:02x}{green:02x}{blue:02x}");
         let sixteen: Vec<String> = (0..16).map(indexed).map(hex).collect();
         [hex(self.text()), hex(self.ground()), sixteen.join(":")]

@@ -27,7 +27,7 @@ pub struct RequirementLine {
     /// The required command or condition, as text.
     pub what: String,
     /// When the step opened.
-    pub opened: Option<f64>,
+    pub(crate) opened: Option<f64>,
     /// When the requirement was met.
     pub done: Option<f64>,
     /// Whether the time limit expired first.

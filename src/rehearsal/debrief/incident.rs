@@ -23,7 +23,7 @@ pub struct Times {
     /// When all goals began to hold; `None` unless the rehearsal was won.
     pub mitigate: Option<f64>,
     /// When the verdict was reached.
-    pub decided: Option<f64>,
+    pub(crate) decided: Option<f64>,
     /// The deadline for meeting the goals.
     pub deadline: f64,
 }
@@ -67,7 +67,7 @@ pub struct Records {
     /// Extra copies in the log.
     pub duplicated: u64,
     /// Acknowledged later than the objective allows.
-    pub delayed: u64,
+    pub(crate) delayed: u64,
     /// Refused by `send()`, and dropped by the application.
     pub refused: u64,
     /// Reported to their callback as failed.

@@ -260,7 +260,7 @@ impl Builder<'_> {
         }
     }
 
-    /// Charges for killing a broker that could have shut down, and returns whether the command does.
+    /// Charges for killing a broker that could have shut down, and returns whether it does.
     fn add_kill(&mut self, index: usize, command: &Command) -> bool {
         let Some(broker) = self
             .rule

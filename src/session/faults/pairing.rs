@@ -116,7 +116,7 @@ impl Entry {
         self.fault.is_setting() && !self.changes.is_empty() && self.changes.iter().all(is_replaced)
     }
 
-    /// Applies a command whose effect depends on the state, and returns whether it undoes this fault.
+    /// Applies a command whose effect depends on the state, and says whether it undoes this fault.
     /// `has_undone` tells whether it has already undone a later one.
     fn undo(&mut self, command: &Command, has_undone: bool) -> bool {
         let before = self.changes.len();

@@ -28,7 +28,7 @@ pub(super) mod roll;
 mod sockets;
 mod throttle;
 
-pub use disk::Space;
+pub(crate) use disk::Space;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -106,7 +106,7 @@ pub struct Broker {
 
 /// Whether the broker sends heartbeats to the controller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Heartbeats {
+pub(crate) enum Heartbeats {
     /// Every `broker.heartbeat.interval.ms`.
     Regular,
     /// The process was paused when a heartbeat was due.
@@ -115,7 +115,7 @@ pub enum Heartbeats {
 
 /// How the broker's process last ended (the clean-shutdown file).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LastEnd {
+pub(crate) enum LastEnd {
     /// A clean shutdown, or none yet: no data is lost.
     Clean,
     /// A crash: unflushed data may be lost.
@@ -124,7 +124,7 @@ pub enum LastEnd {
 
 /// The state of a broker's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Process {
+pub(crate) enum Process {
     /// Serving requests.
     Up,
     /// Hung: the kernel still accepts connections and bytes.
@@ -200,7 +200,7 @@ impl Broker {
     }
 
     /// Whether the process responds to requests.
-    pub fn is_serving(&self) -> bool {
+    pub(crate) fn is_serving(&self) -> bool {
         matches!(self.process, Process::Up | Process::ShuttingDown)
     }
 
@@ -269,39 +269,39 @@ impl Broker {
     }
 
     /// The current handler time per Produce request, excluding disk time.
-    pub fn time_of_a_request(&self) -> SimSpan {
+    pub(crate) fn time_of_a_request(&self) -> SimSpan {
         self.slowed_by + self.request_time
     }
 
     /// The time until all queued writes are done.
-    pub fn disk_backlog(&self, now: SimTime) -> SimSpan {
+    pub(crate) fn disk_backlog(&self, now: SimTime) -> SimSpan {
         self.disk.free_at.since(now)
     }
 
     /// Bytes appended so far.
-    pub fn bytes_appended(&self) -> u64 {
+    pub(crate) fn bytes_appended(&self) -> u64 {
         self.disk.bytes
     }
 
     /// Requests received and not yet responded to.
-    pub fn requests_in_progress(&self) -> u32 {
+    pub(crate) fn requests_in_progress(&self) -> u32 {
         self.requests
     }
 
     /// The total quota throttle time of all clients so far.
-    pub fn throttled(&self) -> SimSpan {
+    pub(crate) fn throttled(&self) -> SimSpan {
         self.throttled
     }
 
     /// Produce responses sent so far.
-    pub fn produce_responses(&self) -> u64 {
+    pub(crate) fn produce_responses(&self) -> u64 {
         self.produce_requests
     }
 }
 
 /// The controller's view of a broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fencing {
+pub(crate) enum Fencing {
     /// Registered and alive.
     Unfenced,
     /// May not lead.

@@ -45,7 +45,7 @@ const HANDOVER_TIME: SimSpan = SimSpan::from_seconds(5);
 
 /// The controller's state: the latest metadata, broker sessions and producer id blocks.
 #[derive(Clone, Debug)]
-pub struct Controller {
+pub(crate) struct Controller {
     image: Arc<Image>,
     last_heartbeat: Vec<SimTime>,
     leaving: Vec<bool>,
@@ -139,13 +139,13 @@ impl Controller {
     }
 
     /// The latest metadata.
-    pub fn image(&self) -> &Image {
+    pub(crate) fn image(&self) -> &Image {
         &self.image
     }
 
     /// Whether the controller has fenced a broker.
     #[inline]
-    pub fn fencing(&self, broker: BrokerIndex) -> Fencing {
+    pub(crate) fn fencing(&self, broker: BrokerIndex) -> Fencing {
         if self.image.unfenced[broker.index()] {
             Fencing::Unfenced
         } else {

@@ -322,7 +322,7 @@ impl Cluster {
     }
 
     /// A group's public view, given each assigned partition's consumer and position.
-    pub fn group_view(
+    pub(crate) fn group_view(
         &self,
         config: &Config,
         index: GroupIndex,

@@ -121,7 +121,7 @@ impl Cluster {
     }
 
     /// Resizes for the producers and topics that commands have added to `config`.
-    pub fn make_room(&mut self, config: &Config) {
+    pub(crate) fn make_room(&mut self, config: &Config) {
         let producers = config.producers.len();
         let topics = config.topics.len();
         self.quotas.make_room(producers);

@@ -273,7 +273,7 @@ impl Cluster {
     }
 
     /// The sender and receiver of an inter-broker call.
-    pub fn peer_ends(&self, id: PeerCallId) -> Option<(BrokerIndex, BrokerIndex)> {
+    pub(crate) fn peer_ends(&self, id: PeerCallId) -> Option<(BrokerIndex, BrokerIndex)> {
         let call = self.transactions.peers.get(id)?;
         Some((call.from, call.to))
     }
@@ -286,7 +286,7 @@ impl Cluster {
     }
 
     /// An id's coordinator: the leader of its `__transaction_state` partition, if it has one.
-    pub fn transaction_leader(&self, transactional_id: &str) -> Option<BrokerIndex> {
+    pub(crate) fn transaction_leader(&self, transactional_id: &str) -> Option<BrokerIndex> {
         let partition = self.transactions.partition_of(transactional_id)?;
         let (leader, _) = self.partitions[partition.index()].serving?;
         Some(leader)
@@ -297,7 +297,7 @@ impl Cluster {
     }
 
     /// Every transactional id that coordinators know, in the order of their names.
-    pub fn transaction_views(&self) -> Vec<TransactionView> {
+    pub(crate) fn transaction_views(&self) -> Vec<TransactionView> {
         let id_indexes = self.transactions.by_name.values();
         let views = id_indexes.filter_map(|&id_index| {
             let id = self.transactions.id(id_index);

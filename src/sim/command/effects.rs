@@ -1,5 +1,5 @@
-//! What each command does: the one model of a fault. A fault changes a [`Property`], and lasts until
-//! a later command restores it, be that a typed one or the end of `--for`.
+//! What each command does: the one model of a fault. A fault changes a [`Property`], and lasts
+//! until a later command restores it, be that a typed one or the end of `--for`.
 //!
 //! No match here has a wildcard arm, so a new command does not compile without its effects.
 
@@ -203,7 +203,7 @@ impl Effects {
                 self.set_aspect(Property::Disk(broker), Aspect::Throughput, Value::Unset);
             }
             Command::ResizeDisk(it, bytes) => {
-                self.set(Property::DiskSize(it), Value::Number(bytes))
+                self.set(Property::DiskSize(it), Value::Number(bytes));
             }
             Command::ResizeHeap(it, bytes) => self.set(Property::Heap(it), Value::Number(bytes)),
             Command::IdleTimeout(a, b, timeout) => {

@@ -20,7 +20,7 @@ pub struct ResetOffsets {
     /// The consumer group whose offsets are reset.
     pub group: GroupIndex,
     /// The partitions to reset.
-    pub scope: GroupScope,
+    pub(crate) scope: GroupScope,
     /// The target position.
     pub to: ResetTo,
 }

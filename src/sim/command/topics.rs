@@ -12,9 +12,9 @@ pub struct NewTopic {
     /// Its partitions and replicas.
     pub layout: Layout,
     /// Its configuration overrides.
-    pub given: Vec<(String, String)>,
+    pub(crate) given: Vec<(String, String)>,
     /// `--if-not-exists`.
-    pub if_needless: IfNeedless,
+    pub(crate) if_needless: IfNeedless,
 }
 
 /// The partitions of a new topic.

@@ -17,7 +17,7 @@ const SCALED_MEMBERS_MAX: u16 = 1_000;
 
 /// How many of the last producers and topics of a [`Config`] are named by commands only.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Added {
+pub(crate) struct Added {
     /// Clones, and the producers of tools.
     pub producers: usize,
     /// Topics that no client uses.
@@ -26,7 +26,7 @@ pub struct Added {
 
 impl Config {
     /// The producers that commands did not add.
-    pub fn first_producers(&self) -> &[ProducerConfig] {
+    pub(crate) fn first_producers(&self) -> &[ProducerConfig] {
         &self.producers[..self.producers.len() - self.added.producers]
     }
 
@@ -38,12 +38,12 @@ impl Config {
     }
 
     /// The topics that the cluster begins with, or that clients use.
-    pub fn first_topics(&self) -> &[TopicConfig] {
+    pub(crate) fn first_topics(&self) -> &[TopicConfig] {
         &self.topics[..self.topics.len() - self.added.topics]
     }
 
     /// Whether a command adds a producer or topic whose index is not reserved yet.
-    pub fn lacks_place_for(&self, command: &Command) -> bool {
+    pub(crate) fn lacks_place_for(&self, command: &Command) -> bool {
         match command {
             Command::CloneProducer { clone, .. } => clone.index() == self.producers.len(),
             Command::CreateTopic(new) => new.topic.index() == self.topics.len(),
@@ -52,7 +52,7 @@ impl Config {
     }
 
     /// Reserves the index of the producer or topic that a command adds.
-    pub fn admit(&mut self, command: &Command) {
+    pub(crate) fn admit(&mut self, command: &Command) {
         match command {
             _ if !self.lacks_place_for(command) => {}
             Command::CloneProducer { original, .. } => {
@@ -191,7 +191,7 @@ impl Config {
     }
 
     /// The first unused name among `trips-clone`, `trips-clone-2`, ….
-    pub fn name_of_clone(&self, original: &str) -> String {
+    pub(crate) fn name_of_clone(&self, original: &str) -> String {
         self.unused_name(&format!("{original}-clone"))
     }
 
@@ -210,7 +210,7 @@ impl Config {
     }
 
     /// Removes all producers, consumers and topics that commands have added.
-    pub fn forget_added(&mut self) {
+    pub(crate) fn forget_added(&mut self) {
         self.producers.truncate(self.first_producers().len());
         self.consumers.truncate(self.first_consumers().len());
         self.topics.truncate(self.first_topics().len());

@@ -63,7 +63,7 @@ impl ClientConfig {
     }
 
     /// `client.id`, as the first client of a process has it.
-    pub fn client_id(&self) -> &str {
+    pub(crate) fn client_id(&self) -> &str {
         match self {
             Self::Java(settings) => settings.client_id.as_deref().unwrap_or(FIRST_CLIENT_ID),
             Self::Rdkafka(settings) => &settings.client_id,
@@ -148,7 +148,7 @@ impl ClientConfig {
     }
 
     /// The codec that it compresses batches with.
-    pub fn codec(&self) -> Codec {
+    pub(crate) fn codec(&self) -> Codec {
         match self {
             Self::Java(settings) => Codec {
                 compression: settings.compression,

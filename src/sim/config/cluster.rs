@@ -17,12 +17,12 @@ pub struct BrokerConfig {
     /// unlimited.
     pub append_rate: Option<u64>,
     /// The handler time per Produce request, excluding the disk write.
-    pub request_time: SimSpan,
+    pub(crate) request_time: SimSpan,
     pub(crate) host: BrokerHost,
     /// The effective broker configuration.
     pub settings: BrokerSettings,
     /// The properties as written: its `server.properties`.
-    pub given: Vec<(String, String)>,
+    pub(crate) given: Vec<(String, String)>,
 }
 
 /// A symmetric network link between two machines.
@@ -31,17 +31,17 @@ pub struct LinkConfig {
     /// One-way latency; at least [`LATENCY_MIN`].
     pub latency: SimSpan,
     /// Upper bound of a uniform extra delay per message.
-    pub jitter: SimSpan,
+    pub(crate) jitter: SimSpan,
     /// Bytes per second in each direction; `None` is unlimited.
-    pub bandwidth: Option<u64>,
+    pub(crate) bandwidth: Option<u64>,
     /// The share of messages that lose a packet, in parts per million. TCP retransmits it, which
     /// delays the stream by 200 ms, doubling with each further loss.
-    pub loss_ppm: u32,
+    pub(crate) loss_ppm: u32,
 }
 
 /// A link that differs from the default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LinkOverride {
+pub(crate) struct LinkOverride {
     /// One end.
     pub a: Peer,
     /// The other end.
@@ -82,5 +82,5 @@ pub struct TransactionConfig {
     /// `transaction.version`, a finalized feature.
     pub version: TransactionVersion,
     /// The first producer id that the controller allocates.
-    pub next_producer_id: i64,
+    pub(crate) next_producer_id: i64,
 }

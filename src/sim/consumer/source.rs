@@ -80,7 +80,7 @@ impl Source {
 
 impl Consumer {
     /// Makes this consumer part of a producer's process, which starts it.
-    pub fn attach_source(&mut self, config: SourceConfig) {
+    pub(crate) fn attach_source(&mut self, config: SourceConfig) {
         self.source = Some(Box::new(Source::new(config, 0)));
         self.start = SimTime::NEVER;
     }
@@ -200,7 +200,7 @@ impl Consumer {
     }
 
     /// The work that waits for the producer.
-    pub fn take_work(&mut self) -> Option<Work> {
+    pub(crate) fn take_work(&mut self) -> Option<Work> {
         self.source.as_mut()?.outgoing.take()
     }
 
@@ -211,7 +211,7 @@ impl Consumer {
     }
 
     /// Follows the producer's process, or continues after its work.
-    pub fn on_signal(&mut self, ctx: &mut Context<'_>, signal: Signal) {
+    pub(crate) fn on_signal(&mut self, ctx: &mut Context<'_>, signal: Signal) {
         let Some(source) = &mut self.source else {
             return;
         };

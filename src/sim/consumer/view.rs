@@ -22,7 +22,7 @@ impl Consumer {
     }
 
     /// Like [`Consumer::view`], with the views of its partitions already built.
-    pub fn view_with(&self, assigned: Vec<AssignedView>, now: SimTime) -> ConsumerView {
+    pub(crate) fn view_with(&self, assigned: Vec<AssignedView>, now: SimTime) -> ConsumerView {
         let until = match self.application.stage {
             Stage::Polling => LoopState::Polling,
             Stage::Processing { until } => LoopState::Processing {
@@ -45,7 +45,7 @@ impl Consumer {
     }
 
     /// Partitions that it reads, in order.
-    pub fn assigned_views(&self) -> impl Iterator<Item = AssignedView> {
+    pub(crate) fn assigned_views(&self) -> impl Iterator<Item = AssignedView> {
         self.subscription
             .assigned()
             .iter()

@@ -20,7 +20,7 @@ pub struct EventBatch {
     /// The records that got their result, in each producer's own order only.
     pub(crate) latencies: Vec<RecordLatency>,
     /// In each entity's own order only.
-    pub traces: Vec<Trace>,
+    pub(crate) traces: Vec<Trace>,
     /// In each process's own order only.
     pub(crate) log: Vec<LogEntry>,
     /// The number of refused `send()` calls that have no fact of their own.

@@ -182,7 +182,7 @@ impl ErrorClass {
     }
 
     /// Whether this is `other` or, of Java classes, descends from it.
-    pub fn is_a(self, other: Self) -> bool {
+    pub(crate) fn is_a(self, other: Self) -> bool {
         match (self, other) {
             (Self::Java(class), Self::Java(other)) => class.is_a(other),
             (own, other) => own == other,
@@ -190,7 +190,7 @@ impl ErrorClass {
     }
 
     /// Whether this is one of the Java client's exceptions, of this class or below it.
-    pub fn is_java(self, class: ExceptionClass) -> bool {
+    pub(crate) fn is_java(self, class: ExceptionClass) -> bool {
         self.is_a(Self::Java(class))
     }
 }

@@ -113,7 +113,7 @@ pub struct Consumed {
     /// When `poll()` returned them.
     pub at: SimTime,
     /// When the application finishes processing this `poll()`'s records, unless it is paused.
-    pub processed: SimTime,
+    pub(crate) processed: SimTime,
 }
 
 /// A batch that completed at the client, with the time of each stage.
@@ -134,11 +134,11 @@ pub struct Acknowledged {
     /// Drained by the sender (last attempt).
     pub drained: SimTime,
     /// Request reached the broker.
-    pub arrived: SimTime,
+    pub(crate) arrived: SimTime,
     /// Leader's append was done.
     pub appended: SimTime,
     /// Broker responded (for `acks=all`, after replication).
-    pub answered: SimTime,
+    pub(crate) answered: SimTime,
     /// Response handled by the sender: callbacks ran.
     pub at: SimTime,
 }

@@ -19,13 +19,13 @@ use list::BatchList;
 
 /// Fully replicated batches that a log with sums still keeps. They bound `--lose-tail`, and a new
 /// leader rebuilds producer state from them.
-pub const TAIL_BATCHES: usize = 64;
+pub(crate) const TAIL_BATCHES: usize = 64;
 /// The most batches that a log with full history keeps; the oldest are folded first.
-pub const BATCHES_KEPT_MAX: usize = 200_000;
+pub(crate) const BATCHES_KEPT_MAX: usize = 200_000;
 
 /// The batches of one partition, in offset order.
 #[derive(Clone, Debug)]
-pub struct Log {
+pub(crate) struct Log {
     detail: HistoryDetail,
     /// Set once real clients write to it.
     real: Option<Box<RealRecords>>,
@@ -61,7 +61,7 @@ pub struct LogBatch {
     /// Leader epoch under which it was appended.
     pub leader_epoch: u32,
     /// Its producer id, epoch and sequence.
-    pub stamp: Stamp,
+    pub(crate) stamp: Stamp,
     /// The codec in which it is stored.
     pub codec: CompressionType,
     /// When its leader appended it.
@@ -104,7 +104,7 @@ impl Stamp {
 
 /// The result of a fetch whose next batch exceeds its byte limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FetchMinimum {
+pub(crate) enum FetchMinimum {
     /// That batch (`minOneMessage`), or one record where batches are folded into sums.
     OneBatch,
     /// No records, because an earlier partition has already returned some.
@@ -129,7 +129,7 @@ impl LogBatch {
 
     /// Offset after its last record.
     #[inline]
-    pub fn end_offset(&self) -> u64 {
+    pub(crate) fn end_offset(&self) -> u64 {
         self.base_offset + u64::from(self.records)
     }
 
@@ -242,13 +242,13 @@ impl Log {
 
     /// The log start offset.
     #[inline]
-    pub fn start_offset(&self) -> u64 {
+    pub(crate) fn start_offset(&self) -> u64 {
         self.start_offset
     }
 
     /// Next offset to be written by the leader.
     #[inline]
-    pub fn end_offset(&self) -> u64 {
+    pub(crate) fn end_offset(&self) -> u64 {
         self.end_offset
     }
 
@@ -258,7 +258,7 @@ impl Log {
     }
 
     /// Bytes appended so far, truncated ones included.
-    pub fn bytes_in(&self) -> u64 {
+    pub(crate) fn bytes_in(&self) -> u64 {
         self.bytes_in
     }
 
@@ -273,7 +273,7 @@ impl Log {
     }
 
     /// The batches by reference, which takes more memory while a replica is far behind.
-    pub fn batches_by_reference(&self) -> impl Iterator<Item = &LogBatch> {
+    pub(crate) fn batches_by_reference(&self) -> impl Iterator<Item = &LogBatch> {
         self.batches.by_reference()
     }
 
@@ -298,7 +298,7 @@ impl Log {
     }
 
     /// The kept batches that end after an offset, oldest first.
-    pub fn batches_from(&self, offset: u64) -> impl Iterator<Item = LogBatch> {
+    pub(crate) fn batches_from(&self, offset: u64) -> impl Iterator<Item = LogBatch> {
         self.batches.iter_from(self.batches.count_up_to(offset))
     }
 
@@ -314,7 +314,7 @@ impl Log {
     }
 
     /// Removes and returns the batches before `offset`, a batch boundary, for the log cleaner.
-    pub fn take_below(&mut self, offset: u64) -> Vec<LogBatch> {
+    pub(crate) fn take_below(&mut self, offset: u64) -> Vec<LogBatch> {
         let count = self.batches.count_up_to(offset);
         let taken = self.batches().take(count).collect();
         self.batches.remove_first(count);
@@ -322,7 +322,7 @@ impl Log {
     }
 
     /// Deletes everything before `offset`, a batch boundary, and returns the number of records.
-    pub fn delete_before(&mut self, offset: u64) -> u64 {
+    pub(crate) fn delete_before(&mut self, offset: u64) -> u64 {
         let gone = offset.saturating_sub(self.start_offset);
         self.start_offset = self.start_offset.max(offset);
         self.batches.remove_first(self.batches.count_up_to(offset));
@@ -336,7 +336,7 @@ impl Log {
     }
 
     /// Records the offset and bytes of each record that the cleaner kept before `end_offset`.
-    pub fn note_cleaned(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
+    pub(crate) fn note_cleaned(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
         self.sums.clean(end_offset, kept);
     }
 
@@ -405,7 +405,7 @@ impl Log {
     }
 
     /// Re-appends truncated batches, when a replica that has them becomes leader again.
-    pub fn restore(&mut self, batches: &[LogBatch]) {
+    pub(crate) fn restore(&mut self, batches: &[LogBatch]) {
         for batch in batches {
             self.end_offset = batch.end_offset();
             self.sums.append(batch.records, batch.bytes);
@@ -415,7 +415,7 @@ impl Log {
 
     /// Bytes from an offset to the oldest kept batch: exact from the log's first offset, and
     /// otherwise estimated from the sums.
-    pub fn folded_bytes_from(&self, offset: u64) -> u64 {
+    pub(crate) fn folded_bytes_from(&self, offset: u64) -> u64 {
         if offset >= self.oldest_remembered() {
             return 0;
         }
@@ -425,7 +425,7 @@ impl Log {
     }
 
     /// The lowest offset that a lost tail can reach back to.
-    pub fn oldest_remembered(&self) -> u64 {
+    pub(crate) fn oldest_remembered(&self) -> u64 {
         self.batches.first_offset().unwrap_or(self.end_offset)
     }
 

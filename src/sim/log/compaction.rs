@@ -21,7 +21,7 @@ use crate::sim::tracking::records::{KeyId, NotedValue, RecordBook};
 
 /// Segments and clean records of one compacted partition.
 #[derive(Clone, Debug, Default)]
-pub struct Compaction {
+pub(crate) struct Compaction {
     /// The dirty segments; the last one is active.
     segments: Segments,
     /// Records below the first dirty offset that are kept, in order of offsets.
@@ -31,7 +31,7 @@ pub struct Compaction {
 
 /// A record that survived cleaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CleanRecord {
+pub(crate) struct CleanRecord {
     /// Its offset.
     pub offset: u64,
     /// Its producer.
@@ -46,13 +46,13 @@ pub struct CleanRecord {
 
 /// The result of one cleaning.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Cleaned {
+pub(crate) struct Cleaned {
     /// The offset up to which the log was cleaned.
-    pub end_offset: u64,
+    pub(crate) end_offset: u64,
     /// The number of records removed.
-    pub removed: u64,
+    pub(crate) removed: u64,
     /// The number of records that remain below that offset.
-    pub kept: u64,
+    pub(crate) kept: u64,
 }
 
 impl Compaction {
@@ -62,12 +62,12 @@ impl Compaction {
     }
 
     /// The segments that were not cleaned yet.
-    pub fn segments(&self) -> &Segments {
+    pub(crate) fn segments(&self) -> &Segments {
         &self.segments
     }
 
     /// Adds an appended batch to the active segment, or rolls a new one.
-    pub fn note_append(
+    pub(crate) fn note_append(
         &mut self,
         settings: &TopicSettings,
         (base_offset, bytes): (u64, u32),
@@ -86,13 +86,18 @@ impl Compaction {
     }
 
     /// The records that survived cleaning.
-    pub fn clean_records(&self) -> &[CleanRecord] {
+    pub(crate) fn clean_records(&self) -> &[CleanRecord] {
         &self.clean
     }
 
     /// The offset up to which to clean now, if the log is dirty enough. `stable_end` is the offset
     /// that all replicas have and consumers may read.
-    pub fn is_due(&self, settings: &TopicSettings, stable_end: u64, now: SimTime) -> Option<u64> {
+    pub(crate) fn is_due(
+        &self,
+        settings: &TopicSettings,
+        stable_end: u64,
+        now: SimTime,
+    ) -> Option<u64> {
         let lag = SimSpan::from_millis(settings.min_compaction_lag_ms);
         let segments = self.segments.list();
         let active = segments.len().checked_sub(1)?;
@@ -116,7 +121,7 @@ impl Compaction {
     }
 
     /// Cleans everything before `end_offset`; `dirty` are the batches that were not cleaned yet.
-    pub fn clean(
+    pub(crate) fn clean(
         &mut self,
         (book, partition): (&RecordBook, PartitionIndex),
         (dirty, end_offset): (&[LogBatch], u64),

@@ -4,25 +4,25 @@
 
 /// An epoch and the offset of its first record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EpochStart {
+pub(crate) struct EpochStart {
     /// Leader epoch.
     pub epoch: u32,
     /// Offset of its first record.
-    pub start_offset: u64,
+    pub(crate) start_offset: u64,
 }
 
 /// An epoch and the offset after its last record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EpochEnd {
+pub(crate) struct EpochEnd {
     /// Leader epoch.
     pub epoch: u32,
     /// Offset after its last record.
-    pub end_offset: u64,
+    pub(crate) end_offset: u64,
 }
 
 /// The epochs of one log, in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LeaderEpochs(Vec<EpochStart>);
+pub(crate) struct LeaderEpochs(Vec<EpochStart>);
 
 impl LeaderEpochs {
     /// A log whose first epoch begins at its first offset.
@@ -58,7 +58,10 @@ impl LeaderEpochs {
     }
 
     /// The epochs that have a record before `end_offset`.
-    pub fn before(&self, end_offset: u64) -> impl DoubleEndedIterator<Item = EpochStart> + '_ {
+    pub(crate) fn before(
+        &self,
+        end_offset: u64,
+    ) -> impl DoubleEndedIterator<Item = EpochStart> + '_ {
         let kept = self
             .0
             .partition_point(|start| start.start_offset < end_offset);
@@ -66,13 +69,13 @@ impl LeaderEpochs {
     }
 
     /// The latest epoch.
-    pub fn latest(&self) -> Option<EpochStart> {
+    pub(crate) fn latest(&self) -> Option<EpochStart> {
         self.0.last().copied()
     }
 
     /// The largest epoch up to `epoch`, with its end offset in a log that ends at `log_end`. An
     /// epoch older than all known ones ends where the first begins.
-    pub fn end_of(&self, epoch: u32, log_end: u64) -> Option<EpochEnd> {
+    pub(crate) fn end_of(&self, epoch: u32, log_end: u64) -> Option<EpochEnd> {
         let after = self.0.partition_point(|start| start.epoch <= epoch);
         let end_offset = self.0.get(after).map_or(log_end, |next| next.start_offset);
         match after.checked_sub(1) {

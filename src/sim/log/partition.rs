@@ -34,10 +34,10 @@ use crate::sim::time::{SimSpan, SimTime};
 use lines::Line;
 pub(crate) use memory::batch_of;
 use memory::remember;
-pub use producer_state::{ProducerState, Verdict, next_sequence};
+pub(crate) use producer_state::{ProducerState, Verdict, next_sequence};
 pub(crate) use replica::Assignment;
-pub use replica::{Replica, Source};
-pub use stale::StaleLeader;
+pub(crate) use replica::{Replica, Source};
+pub(crate) use stale::StaleLeader;
 
 /// One partition. Its fields are in the order in which they are prefetched.
 #[derive(Clone, Debug)]
@@ -49,23 +49,23 @@ pub struct Partition {
     pub serving: Option<(BrokerIndex, u32)>,
     /// Whether `min.insync.replicas` is capped at the replica count and also holds back the high
     /// watermark, as from 3.7 (KIP-966).
-    pub has_strict_min_isr: bool,
+    pub(crate) has_strict_min_isr: bool,
     /// Whether any bit of `throttled` is set.
-    pub is_throttled: bool,
+    pub(crate) is_throttled: bool,
     /// Its topic.
     pub topic: TopicIndex,
     /// Transactional producers, once there is one.
     pub(crate) transactions: Option<Box<ProducerStates>>,
     /// Replaced leaders that have not yet applied the change.
-    pub stale: Vec<StaleLeader>,
+    pub(crate) stale: Vec<StaleLeader>,
     /// The committed ISR, as the leader knows it.
     pub isr: Vec<BrokerIndex>,
     /// The ISR that the leader has proposed to the controller, until the response arrives.
-    pub pending_isr: Option<Vec<BrokerIndex>>,
+    pub(crate) pending_isr: Option<Vec<BrokerIndex>>,
     /// Brokers that were removed from the assignment, but have not yet deleted their replica.
     leaving: Vec<BrokerIndex>,
     /// acks=all requests that wait for the high watermark.
-    pub purgatory: Purgatory,
+    pub(crate) purgatory: Purgatory,
     /// All replicas, in assignment order.
     pub replicas: SmallVec<[Replica; 3]>,
     /// The log.
@@ -75,12 +75,12 @@ pub struct Partition {
     /// The decompression cost of all batches appended so far.
     decompression: Decompression,
     /// Its segments, where the topic is not compacted.
-    pub segments: Segments,
+    pub(crate) segments: Segments,
     /// Its segments, and what the cleaner left, where the topic is compacted.
-    pub compaction: Option<Box<Compaction>>,
+    pub(crate) compaction: Option<Box<Compaction>>,
     producers: Producers,
     /// Injected errors to return for the next batches.
-    pub injected: VecDeque<ErrorCode>,
+    pub(crate) injected: VecDeque<ErrorCode>,
     /// Its number in the topic.
     pub number: u32,
     /// Set while a reassignment is in progress.
@@ -88,7 +88,7 @@ pub struct Partition {
     /// One bit for each broker that its topic throttles as a leader, and as a follower.
     pub(crate) throttled: [u128; 2],
     /// Where each leader epoch began in it.
-    pub epochs: LeaderEpochs,
+    pub(crate) epochs: LeaderEpochs,
     /// Divergent tails: records that replicas hold but this log lacks.
     lines: Vec<Line>,
     lines_made: u32,
@@ -111,17 +111,17 @@ struct Decompression {
 }
 
 /// The requests that wait at one leader of a partition.
-pub type Purgatory = SmallVec<[Waiting; 2]>;
+pub(crate) type Purgatory = SmallVec<[Waiting; 2]>;
 
 /// A request waiting for replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Waiting {
+pub(crate) struct Waiting {
     /// The waiting request.
     pub request: RequestId,
     /// The index of its batch for this partition.
     pub part: u16,
     /// The high watermark that it needs.
-    pub required_offset: u64,
+    pub(crate) required_offset: u64,
 }
 
 impl Partition {
@@ -176,19 +176,19 @@ impl Partition {
 
     /// Whether the partition was deleted with its topic.
     #[inline]
-    pub fn is_deleted(&self) -> bool {
+    pub(crate) fn is_deleted(&self) -> bool {
         self.replicas.is_empty()
     }
 
     /// Whether this broker serves as leader.
     #[inline]
-    pub fn is_led_by(&self, broker: BrokerIndex) -> bool {
+    pub(crate) fn is_led_by(&self, broker: BrokerIndex) -> bool {
         self.serving.is_some_and(|(leader, _)| leader == broker)
     }
 
     /// The replica on a broker.
     #[inline]
-    pub fn replica_mut(&mut self, broker: BrokerIndex) -> Option<&mut Replica> {
+    pub(crate) fn replica_mut(&mut self, broker: BrokerIndex) -> Option<&mut Replica> {
         self.replicas
             .iter_mut()
             .find(|replica| replica.broker == broker)
@@ -196,7 +196,7 @@ impl Partition {
 
     /// The replica on a broker.
     #[inline]
-    pub fn replica(&self, broker: BrokerIndex) -> Option<&Replica> {
+    pub(crate) fn replica(&self, broker: BrokerIndex) -> Option<&Replica> {
         self.replicas
             .iter()
             .find(|replica| replica.broker == broker)
@@ -204,12 +204,16 @@ impl Partition {
 
     /// The log end offset of a broker's replica.
     #[inline]
-    pub fn replica_end(&self, broker: BrokerIndex) -> u64 {
+    pub(crate) fn replica_end(&self, broker: BrokerIndex) -> u64 {
         self.replica(broker).map_or(0, |replica| replica.end_offset)
     }
 
     /// Members of the ISR that have not caught up for longer than `lag_time`.
-    pub fn laggards(&self, now: SimTime, lag_time: SimSpan) -> impl Iterator<Item = BrokerIndex> {
+    pub(crate) fn laggards(
+        &self,
+        now: SimTime,
+        lag_time: SimSpan,
+    ) -> impl Iterator<Item = BrokerIndex> {
         let leader = self.serving.map(|(leader, _)| leader);
         let end_offset = self.log.end_offset();
         self.replicas
@@ -225,7 +229,7 @@ impl Partition {
 
     /// `min.insync.replicas`, from 3.7 at most the number of replicas.
     #[inline]
-    pub fn effective_min_isr(&self) -> usize {
+    pub(crate) fn effective_min_isr(&self) -> usize {
         if !self.has_strict_min_isr {
             return self.settings.min_insync_replicas as usize;
         }
@@ -319,7 +323,7 @@ impl Partition {
     }
 
     /// How long a consumer takes to decompress so many bytes of this log.
-    pub fn decompression_time(&self, bytes: u64) -> SimSpan {
+    pub(crate) fn decompression_time(&self, bytes: u64) -> SimSpan {
         let Decompression {
             stored_bytes,
             nanos,
@@ -335,7 +339,7 @@ impl Partition {
     /// if any.
     ///
     /// Source: `UnifiedLog.deleteOldSegments`.
-    pub fn delete_old_segments(&mut self, limit: Retention, now: SimTime) -> Option<u64> {
+    pub(crate) fn delete_old_segments(&mut self, limit: Retention, now: SimTime) -> Option<u64> {
         let start = self.start_after_retention(limit, now)?;
         self.segments.drop_before(start);
         Some(self.log.delete_before(start))
@@ -351,7 +355,7 @@ impl Partition {
     }
 
     /// The states of the non-transactional producers.
-    pub fn plain_producers(&self) -> impl Iterator<Item = &ProducerState> + '_ {
+    pub(crate) fn plain_producers(&self) -> impl Iterator<Item = &ProducerState> + '_ {
         self.producers
             .values()
             .iter()
@@ -359,7 +363,7 @@ impl Partition {
     }
 
     /// Removes the producers that have not written for `age` (`producer.id.expiration.ms`).
-    pub fn expire_producers(&mut self, age: SimSpan, now: SimTime) -> Vec<ProducerIndex> {
+    pub(crate) fn expire_producers(&mut self, age: SimSpan, now: SimTime) -> Vec<ProducerIndex> {
         let mut expired = Vec::new();
         self.retired
             .retain(|(last_write, _)| now.since(*last_write) < age);
@@ -374,14 +378,14 @@ impl Partition {
     }
 
     /// The records that survived compaction, at the start of the log.
-    pub fn clean_records(&self) -> &[CleanRecord] {
+    pub(crate) fn clean_records(&self) -> &[CleanRecord] {
         self.compaction
             .as_ref()
             .map_or(&[], |compaction| compaction.clean_records())
     }
 
     /// The records from an offset on that the log remembers: offset, producer and ordinal.
-    pub fn records_from(
+    pub(crate) fn records_from(
         &self,
         offset: u64,
     ) -> impl Iterator<Item = (u64, ProducerIndex, u64)> + '_ {
@@ -400,7 +404,7 @@ impl Partition {
     }
 
     /// Records in the log now.
-    pub fn records_kept(&self) -> u64 {
+    pub(crate) fn records_kept(&self) -> u64 {
         match &self.compaction {
             None => self.log.end_offset() - self.log.start_offset(),
             Some(compaction) => {
@@ -413,7 +417,7 @@ impl Partition {
     /// Raises the high watermark as far as the ISR, including pending members, allows. Returns
     /// whether it moved. With strict min ISR, it stays while the ISR is below
     /// `min.insync.replicas`.
-    pub fn advance_high_watermark(&mut self) -> bool {
+    pub(crate) fn advance_high_watermark(&mut self) -> bool {
         if self.has_strict_min_isr && self.isr.len() < self.effective_min_isr() {
             return false;
         }
@@ -455,7 +459,7 @@ impl Partition {
     }
 
     /// The size of the maximal ISR, which includes members that the controller has yet to confirm.
-    pub fn maximal_isr(&self) -> usize {
+    pub(crate) fn maximal_isr(&self) -> usize {
         let pending = self.pending_isr.as_deref().unwrap_or_default();
         let joining = pending.iter().filter(|member| !self.isr.contains(member));
         self.isr.len() + joining.count()

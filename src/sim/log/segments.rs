@@ -10,13 +10,13 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// The segments of one log, oldest first; the last one is active.
 #[derive(Clone, Debug, Default)]
-pub struct Segments {
+pub(crate) struct Segments {
     list: VecDeque<Segment>,
 }
 
 /// One segment file of a log.
 #[derive(Clone, Copy, Debug)]
-pub struct Segment {
+pub(crate) struct Segment {
     /// Offset of its first record.
     pub base_offset: u64,
     /// Bytes appended to it.
@@ -43,7 +43,7 @@ impl Segments {
     }
 
     /// Adds an appended batch to the active segment, or rolls a new one.
-    pub fn note_append(
+    pub(crate) fn note_append(
         &mut self,
         settings: &TopicSettings,
         (base_offset, bytes): (u64, u32),
@@ -79,13 +79,13 @@ impl Segments {
     }
 
     /// Forgets the segments that begin before an offset.
-    pub fn drop_before(&mut self, offset: u64) {
+    pub(crate) fn drop_before(&mut self, offset: u64) {
         self.list.retain(|segment| segment.base_offset >= offset);
     }
 
     /// The new log start offset, if any segments exceed this limit. Whole segments are deleted,
     /// oldest first and only below the high watermark. That includes the active one.
-    pub fn too_much(
+    pub(crate) fn too_much(
         &self,
         limit: Retention,
         settings: &TopicSettings,

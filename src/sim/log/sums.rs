@@ -15,7 +15,7 @@ const MARKS_MAX: usize = 2048;
 
 /// Sums over one log.
 #[derive(Clone, Debug)]
-pub struct LogSums {
+pub(crate) struct LogSums {
     marks: Marks,
     end: Mark,
     /// The minimum number of records between two marks.
@@ -36,7 +36,7 @@ impl LogSums {
         }
     }
 
-    pub fn prefetch_tail(&self) {
+    pub(crate) fn prefetch_tail(&self) {
         self.marks.prefetch_tail();
     }
 
@@ -86,7 +86,7 @@ impl LogSums {
 
     /// Applies a compaction up to `end_offset`. `kept` has each surviving record's offset and
     /// bytes, in order.
-    pub fn clean(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
+    pub(crate) fn clean(&mut self, end_offset: u64, kept: &[(u64, u64)]) {
         let marks = self.marks.to_vec();
         let mut cleaned = Self {
             marks: Marks::new(marks[0]),
@@ -127,7 +127,7 @@ impl LogSums {
     }
 
     /// Bytes before an offset.
-    pub fn bytes_before(&self, offset: u64) -> u64 {
+    pub(crate) fn bytes_before(&self, offset: u64) -> u64 {
         let (low, high) = self.marks.around(|mark| mark.offset <= offset);
         let high = high.unwrap_or(self.end);
         let records = high.offset.saturating_sub(low.offset).max(1);
@@ -146,7 +146,7 @@ impl LogSums {
 
     /// The end offset and bytes of a read of `limit_bytes` from `from`: at least one record, and
     /// ending no later than `to`.
-    pub fn reach(&self, from: u64, to: u64, limit_bytes: u64) -> (u64, u64) {
+    pub(crate) fn reach(&self, from: u64, to: u64, limit_bytes: u64) -> (u64, u64) {
         if from >= to {
             return (from, 0);
         }

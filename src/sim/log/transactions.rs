@@ -4,6 +4,6 @@
 //! markers; `partition` applies that to the log; and `lane` summarises the log as runs of offsets.
 //! Coordinators are in `cluster::transaction`, clients in `producer::transaction`.
 
-pub mod lane;
+pub(crate) mod lane;
 mod partition;
-pub mod producer_states;
+pub(crate) mod producer_states;

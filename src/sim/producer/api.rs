@@ -15,7 +15,7 @@ pub type Outcome = Result<(), Arc<Exception>>;
 
 /// How a record's partition is found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Route {
+pub(crate) enum Route {
     /// The application names it.
     Partition(u32),
     /// `toPositive(murmur2(key))`, modulo the number of partitions.
@@ -30,7 +30,7 @@ pub enum Route {
 
 /// The behaviour of `rd_kafka_produce()` when the queue is full.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OnFull {
+pub(crate) enum OnFull {
     /// It fails with `_QUEUE_FULL`.
     Refuse,
     /// It blocks until there is space (`RD_KAFKA_MSG_F_BLOCK`).
@@ -39,36 +39,36 @@ pub enum OnFull {
 
 /// One `send()` call, from its start to its return.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SendCall {
+pub(crate) struct SendCall {
     /// The index of the calling application thread.
     pub thread: u32,
     /// The destination topic.
     pub topic: TopicIndex,
     /// How the partition is found.
-    pub route: Route,
+    pub(crate) route: Route,
     /// `payload(key, value, headers)` of the record, in bytes.
-    pub payload: u32,
+    pub(crate) payload: u32,
     /// The value alone, in bytes.
     pub value: u32,
     /// When the call began.
-    pub started: SimTime,
+    pub(crate) started: SimTime,
     /// When the first call for this record began. It is earlier if that call was refused.
-    pub first_called: SimTime,
+    pub(crate) first_called: SimTime,
     /// When the metadata wait ended; the rest of `max.block.ms` is for buffer memory.
-    pub has_metadata: Option<SimTime>,
+    pub(crate) has_metadata: Option<SimTime>,
     /// Bytes of buffer memory granted to the thread while it waited.
     pub memory: Option<u64>,
     /// The partition that the `partitioner.class` returned.
-    pub chosen: Option<u32>,
+    pub(crate) chosen: Option<u32>,
     /// How many times that partitioner has been called for this record.
-    pub partitioner_calls: u8,
+    pub(crate) partitioner_calls: u8,
     /// The behaviour when the queue is full (librdkafka only).
-    pub on_full: OnFull,
+    pub(crate) on_full: OnFull,
 }
 
 /// The result of one attempt to complete a `send()` call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Sent {
+pub(crate) enum Sent {
     /// The record was appended to this batch (Java) or queue (librdkafka).
     Appended(u32),
     /// The thread waits for topic metadata until this deadline.
@@ -85,7 +85,7 @@ pub enum Sent {
 
 /// Whether `close()` was called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Closing {
+pub(crate) enum Closing {
     /// The client is open.
     No,
     /// Closing: all batches are sent at once, and the client ends when none is pending.
@@ -96,7 +96,7 @@ pub enum Closing {
 
 /// Per-client totals that the simulator keeps beside the client's own metrics.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Counts {
+pub(crate) struct Counts {
     /// Records appended.
     pub sent: u64,
     /// Records acknowledged.
@@ -104,13 +104,13 @@ pub struct Counts {
     /// Records failed by their batch.
     pub failed: u64,
     /// Bytes of Produce requests to brokers in another rack.
-    pub cross_rack_bytes: u64,
+    pub(crate) cross_rack_bytes: u64,
     pub(crate) batches: BatchTotals,
 }
 
 /// The immediate result of a transactional call.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Transacted {
+pub(crate) enum Transacted {
     /// It returned.
     Returned,
     /// It threw.

@@ -19,7 +19,7 @@ mod thread;
 mod transaction;
 mod work;
 
-pub use thread::{PendingRecord, Thread, Waiting};
+pub(crate) use thread::{PendingRecord, Thread, Waiting};
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -71,7 +71,7 @@ pub struct Application {
 
 /// A thread that calls `rd_kafka_poll()` at a fixed interval.
 #[derive(Clone, Copy, Debug)]
-pub struct Poller {
+pub(crate) struct Poller {
     /// The time of the first poll.
     start: SimTime,
     /// Zero means never.
@@ -111,18 +111,18 @@ impl Poller {
 
 /// Counts of an application since the start of the run.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct AppCounts {
+pub(crate) struct AppCounts {
     /// Refusals by `send()`.
     pub refused: u64,
     /// Finished waits for memory, over all threads.
-    pub memory_wait: SimSpan,
+    pub(crate) memory_wait: SimSpan,
     /// Finished waits for metadata that exceeded the limit for late records, without start-up.
     pub(crate) metadata_wait: SimSpan,
 }
 
 /// An application's request to end its process or replace its client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProcessRequest {
+pub(crate) enum ProcessRequest {
     /// No request.
     None,
     /// The process ends.
@@ -136,7 +136,7 @@ pub enum ProcessRequest {
 /// One generated load, shared by its threads.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Load {
+pub(crate) struct Load {
     /// Records generated so far, whether or not `send()` has accepted them.
     pub(in crate::sim::producer) begun: u64,
     /// How long `send()` takes to compress one record.
@@ -250,7 +250,7 @@ impl Application {
     }
 
     /// Resumes after a pause: overdue thread actions become due now.
-    pub fn oversleep(&mut self, now: SimTime) {
+    pub(crate) fn oversleep(&mut self, now: SimTime) {
         for thread in &mut self.threads {
             thread.next_at = thread.next_at.max(now);
         }
@@ -343,7 +343,7 @@ impl Application {
     }
 
     /// Sets the combined rate, split equally among the loads; `None` restores their schedules.
-    pub fn set_rate(&mut self, micro_records_per_second: Option<u64>, now: SimTime) {
+    pub(crate) fn set_rate(&mut self, micro_records_per_second: Option<u64>, now: SimTime) {
         for index in 0..self.loads.len() {
             let rate = match micro_records_per_second {
                 Some(total) => Rate::Steps(vec![RateStep {
@@ -382,7 +382,7 @@ impl Application {
     }
 
     /// The combined target rate at `now`, in records per second.
-    pub fn rate_asked(&self, now: SimTime) -> f64 {
+    pub(crate) fn rate_asked(&self, now: SimTime) -> f64 {
         self.loads
             .iter()
             .map(|load| load.pace.micro_rate(now) as f64 / 1e6)

@@ -11,7 +11,7 @@ use crate::sim::runtime::network::Network;
 
 impl Producer {
     /// A copy of this producer, not started, with its current client configuration.
-    pub fn twin(&self, config: &Config, network: &Network, me: ProducerIndex) -> Self {
+    pub(crate) fn twin(&self, config: &Config, network: &Network, me: ProducerIndex) -> Self {
         Self {
             settings: self.settings.clone(),
             given: self.given.clone(),
@@ -20,7 +20,7 @@ impl Producer {
     }
 
     /// `client.id`, as it is configured.
-    pub fn client_id(&self) -> &str {
+    pub(crate) fn client_id(&self) -> &str {
         self.settings.client_id()
     }
 
@@ -31,7 +31,7 @@ impl Producer {
     }
 
     /// Its process starts now, at the rate of the original.
-    pub fn start_beside(&mut self, ctx: &mut Context<'_>, original: &Self) {
+    pub(crate) fn start_beside(&mut self, ctx: &mut Context<'_>, original: &Self) {
         self.start_process(ctx);
         self.rate_set = original.rate_set;
         if let (Some(application), Some(rate)) = (&mut self.application, self.rate_set) {

@@ -14,7 +14,7 @@ use crate::sim::workload::payload;
 
 /// Compression state by topic. Empty without a codec.
 #[derive(Clone, Debug, Default)]
-pub struct Compressor {
+pub(crate) struct Compressor {
     /// By topic, for those that the producer sends to.
     topics: Sparse<Topic>,
 }

@@ -24,7 +24,7 @@ use crate::sim::view::ConnectionState;
 
 /// All connections of one client.
 #[derive(Clone, Debug)]
-pub struct Connections {
+pub(crate) struct Connections {
     pub(super) me: ProducerIndex,
     pub(super) rank: Rank,
     pub(super) transport: ClientTransport,
@@ -42,44 +42,44 @@ pub struct Connections {
 }
 
 /// A connection's index: bootstrap addresses first, then brokers.
-pub type Slot = u16;
+pub(crate) type Slot = u16;
 
 /// One connection. The fields that every request reads share the first cache line.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Connection {
+pub(crate) struct Connection {
     /// Bytes written so far.
     pub written: u64,
     /// In-flight requests, oldest first.
     pub in_flight: VecDeque<InFlight>,
     /// When the send buffer has taken all of the last request.
-    pub writable_at: SimTime,
+    pub(crate) writable_at: SimTime,
     /// Bytes that the broker is known to have read.
     pub read: u64,
     /// Bytes that the socket buffers at both ends hold together.
     pub capacity: u32,
     /// When it was last used.
-    pub used_ms: u64,
+    pub(crate) used_ms: u64,
     /// Java: the end of a broker's quota throttle (KIP-219), on the client's clock.
-    pub throttled_until_ms: u64,
+    pub(crate) throttled_until_ms: u64,
     /// Counts connection attempts, so that messages for an earlier one can be dropped.
     pub generation: u32,
     /// The connection state.
     pub state: ConnectionState,
     /// Disconnects since it was last ready.
-    pub failed_attempts: u32,
+    pub(crate) failed_attempts: u32,
     /// Attempts since it was last ready that ended in the setup timeout.
-    pub setup_failures: u32,
+    pub(crate) setup_failures: u32,
     /// The end of the reconnect backoff, on the client's clock.
-    pub retry_at_ms: u64,
+    pub(crate) retry_at_ms: u64,
     /// When the connection attempt times out.
-    pub setup_deadline_ms: u64,
+    pub(crate) setup_deadline_ms: u64,
     /// The address of the latest attempt, and how many SYNs were sent to it.
     pub(crate) syn: (Address, u8),
     /// When it was last attempted.
-    pub attempted: SimTime,
+    pub(crate) attempted: SimTime,
     pub(super) latency_stats: NodeLatencyStats,
-    pub handshake: Handshake,
+    pub(crate) handshake: Handshake,
 }
 
 /// The times by which the Java partitioner detects an unavailable node, on the client's clock.
@@ -97,26 +97,26 @@ pub struct InFlight {
     /// The request's id in the request pool.
     pub request: RequestId,
     /// The request's API key.
-    pub api: ApiKey,
+    pub(crate) api: ApiKey,
     /// Whether it has `acks=0`. Such a request is always the last on its connection.
     pub(super) is_unanswered: bool,
     /// Its number among all requests of its client.
-    pub correlation_id: u32,
+    pub(crate) correlation_id: u32,
     /// The offset in the connection's byte stream at which the request ends.
-    pub stream_end: u64,
+    pub(crate) stream_end: u64,
     /// When the client began to write the request. Java measures its latency from then.
     pub sent: SimTime,
     /// When the send buffer took the last byte. librdkafka measures its latency from then.
     pub(super) written: SimTime,
     /// Java: throttle time since it was sent, which does not count towards its timeout.
-    pub throttled_ms: u64,
+    pub(crate) throttled_ms: u64,
     /// librdkafka: when the request times out.
     pub deadline: SimTime,
 }
 
 /// Whether and when a request can be sent to a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Usable {
+pub(crate) enum Usable {
     /// A request can be sent now.
     Now,
     /// Not connected, and a connect may start now.
@@ -224,22 +224,22 @@ impl Connections {
 
     /// The connection to a broker from metadata.
     #[inline]
-    pub fn slot_of(&self, broker: BrokerIndex) -> Slot {
+    pub(crate) fn slot_of(&self, broker: BrokerIndex) -> Slot {
         (self.brokers + broker.index()) as Slot
     }
 
     /// The connection to a bootstrap address.
-    pub fn bootstrap_slot(broker: BrokerIndex) -> Slot {
+    pub(crate) fn bootstrap_slot(broker: BrokerIndex) -> Slot {
         broker.0
     }
 
     /// The broker that a slot connects to.
-    pub fn broker_of(&self, slot: Slot) -> BrokerIndex {
+    pub(crate) fn broker_of(&self, slot: Slot) -> BrokerIndex {
         BrokerIndex((slot as usize % self.brokers) as u16)
     }
 
     /// The node behind a connection, as metrics and messages name it.
-    pub fn node_of(&self, slot: Slot) -> Node {
+    pub(crate) fn node_of(&self, slot: Slot) -> Node {
         let broker = self.broker_of(slot);
         if (slot as usize) < self.brokers {
             Node::Bootstrap(broker)
@@ -258,7 +258,7 @@ impl Connections {
 
     /// When the oldest in-flight request or pending connection attempt started.
     #[inline]
-    pub fn oldest_request(&mut self) -> Option<SimTime> {
+    pub(crate) fn oldest_request(&mut self) -> Option<SimTime> {
         self.settle();
         let busy = self.busy.iter();
         let oldest = busy.fold(SimTime::NEVER, |oldest, it| oldest.min(it.1));
@@ -311,7 +311,7 @@ impl Connection {
 
     /// Whether the socket buffers hold all that they can. The broker has read the oldest request
     /// that awaits a response, and reads no further until it has responded.
-    pub fn is_socket_full(&self) -> bool {
+    pub(crate) fn is_socket_full(&self) -> bool {
         let oldest = self.in_flight.front().filter(|sent| !sent.is_unanswered);
         let oldest = oldest.map_or(0, |sent| sent.stream_end);
         self.written - self.read.max(oldest) > u64::from(self.capacity)
@@ -330,7 +330,7 @@ impl Connection {
     }
 
     /// Whether a request may be sent to this node.
-    pub fn usable(&self, in_flight_max: u32, now: SimTime) -> Usable {
+    pub(crate) fn usable(&self, in_flight_max: u32, now: SimTime) -> Usable {
         match self.state {
             ConnectionState::Ready if self.is_throttled(now) => {
                 Usable::AtMs(self.throttled_until_ms)
@@ -351,7 +351,7 @@ impl Connection {
 
     /// When a request or the connection attempt times out, on the client's clock.
     /// A request times out once it is strictly older than the timeout.
-    pub fn deadline_ms(&self, request_timeout_ms: u64) -> u64 {
+    pub(crate) fn deadline_ms(&self, request_timeout_ms: u64) -> u64 {
         let setup = match self.state {
             ConnectionState::Connecting => self.setup_deadline_ms,
             _ => u64::MAX,
@@ -371,7 +371,7 @@ impl Connection {
 
     /// When `connections.max.idle.ms` expires, on the client's clock; `u64::MAX` unless idle.
     #[inline]
-    pub fn idle_deadline_ms(&self, connections_max_idle_ms: u64) -> u64 {
+    pub(crate) fn idle_deadline_ms(&self, connections_max_idle_ms: u64) -> u64 {
         if self.is_idle() {
             self.used_ms.saturating_add(connections_max_idle_ms)
         } else {
@@ -380,12 +380,12 @@ impl Connection {
     }
 
     /// Whether a broker's throttle time keeps the client from sending.
-    pub fn is_throttled(&self, now: SimTime) -> bool {
+    pub(crate) fn is_throttled(&self, now: SimTime) -> bool {
         self.throttled_until_ms > now.as_millis()
     }
 
     /// Applies the throttle time of a response. Source: `NetworkClient.maybeThrottle`.
-    pub fn throttle(&mut self, throttle_ms: u32, now: SimTime) {
+    pub(crate) fn throttle(&mut self, throttle_ms: u32, now: SimTime) {
         let throttle_ms = u64::from(throttle_ms);
         for sent in &mut self.in_flight {
             sent.throttled_ms += throttle_ms;

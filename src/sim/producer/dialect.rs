@@ -29,7 +29,7 @@ use crate::sim::workload::HashedKey;
 
 /// A handle to a record whose acknowledgement a thread awaits: an index and a serial number, which
 /// only the client interprets.
-pub type Receipt = (u32, u64);
+pub(crate) type Receipt = (u32, u64);
 
 /// A client library, as its application sees it.
 pub trait Dialect: Sized {
@@ -190,7 +190,7 @@ pub trait Dialect: Sized {
 
 /// A client of either library.
 #[derive(Clone, Debug)]
-pub enum Library {
+pub(crate) enum Library {
     /// Apache Kafka's Java client.
     Java(Box<Client>),
     /// librdkafka.

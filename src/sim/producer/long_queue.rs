@@ -108,7 +108,7 @@ pub(crate) struct Waiting {
 type ReadItem<'a> = Box<dyn Fn(usize, &mut dyn FnMut(RecordLatency)) + 'a>;
 
 /// The indexed part of a queue at one time.
-pub struct LongQueue<'a> {
+pub(crate) struct LongQueue<'a> {
     pub(super) index: &'a CallIndex,
     pub(super) read: ReadItem<'a>,
     pub(super) now: SimTime,

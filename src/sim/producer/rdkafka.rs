@@ -289,7 +289,7 @@ impl Rdkafka {
     }
 
     /// Broker threads that have partitions to serve.
-    pub fn threads_with_partitions(&self) -> usize {
+    pub(crate) fn threads_with_partitions(&self) -> usize {
         self.threads
             .iter()
             .filter(|thread| !thread.toppars.is_empty())

@@ -16,7 +16,7 @@ const AGE_PARTS: u64 = 64;
 /// Where the time changes within a batch. The owner has the time of the records before the first
 /// change, so that a batch of one record needs no allocation.
 #[derive(Clone, Debug, Default)]
-pub struct SendTimes(Vec<Change>);
+pub(crate) struct SendTimes(Vec<Change>);
 
 #[derive(Clone, Copy, Debug)]
 #[repr(C, packed(4))]
@@ -130,7 +130,7 @@ pub(super) fn group_by_age(
 
 /// Measures the latency of one producer's records.
 #[derive(Clone, Copy, Debug)]
-pub struct Stopwatch {
+pub(crate) struct Stopwatch {
     pub(super) producer: ProducerIndex,
     pub(super) limit: LatencyLimit,
     pub(super) state: RecordState,

@@ -11,12 +11,12 @@ use crate::sim::workload::replay::Replayed;
 impl Producer {
     /// Marks the load as a source. Its consumer can interrupt at any time, so the producer stays
     /// within one handover of the simulation's clock.
-    pub fn attach_source(&mut self) {
+    pub(crate) fn attach_source(&mut self) {
         self.has_source = true;
         self.lookahead = HANDOVER;
     }
 
-    pub fn has_source(&self) -> bool {
+    pub(crate) fn has_source(&self) -> bool {
         self.has_source
     }
 
@@ -44,12 +44,12 @@ impl Producer {
     }
 
     /// Whether the process with this number is still alive.
-    pub fn is_process(&self, process: u16) -> bool {
+    pub(crate) fn is_process(&self, process: u16) -> bool {
         self.source().is_some_and(|it| it.process == process)
     }
 
     /// The consumer's `poll()` returned.
-    pub fn on_work(
+    pub(crate) fn on_work(
         &mut self,
         ctx: &mut Context<'_>,
         group: GroupIndex,

@@ -8,7 +8,7 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]
-pub struct ThreadTime {
+pub(crate) struct ThreadTime {
     /// Per record, for topics whose callbacks take any time.
     pub(super) callback_times: Vec<(TopicIndex, SimSpan)>,
     /// When the callbacks that have started are done.

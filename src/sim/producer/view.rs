@@ -110,7 +110,7 @@ impl Producer {
     }
 
     /// Its transactions as the client sees them; nothing without a client or a transactional id.
-    pub fn transaction_view(&self) -> Option<TransactionalClientView> {
+    pub(crate) fn transaction_view(&self) -> Option<TransactionalClientView> {
         match self.client.as_ref()? {
             Library::Java(client) => Some(client.transaction.as_ref()?.view(self.me)),
             Library::Rdkafka(client) => client.transaction_view(),
@@ -118,7 +118,7 @@ impl Producer {
     }
 
     /// Counts since the start of the run.
-    pub fn totals(&self, now: SimTime) -> ProducerTotals {
+    pub(crate) fn totals(&self, now: SimTime) -> ProducerTotals {
         let mut client = self.earlier.client;
         if let Some(present) = &self.client {
             client.add(with_client!(present, present => present.counts()));
@@ -156,7 +156,7 @@ impl Producer {
     }
 
     /// The partition of every record with this key; `None` if the key alone does not decide.
-    pub fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
+    pub(crate) fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
         self.settings.partition_of_key(key, partitions)
     }
 
@@ -173,7 +173,7 @@ impl Producer {
     }
 
     /// `bufferpool-wait-ratio` as it would read if all waits ended now.
-    pub fn true_wait_ratio(&self, now: SimTime) -> Option<f64> {
+    pub(crate) fn true_wait_ratio(&self, now: SimTime) -> Option<f64> {
         let client = self.java_client()?;
         let unfinished: u64 = client
             .pool
@@ -184,7 +184,7 @@ impl Producer {
     }
 
     /// A metric of one topic.
-    pub fn topic_metric(
+    pub(crate) fn topic_metric(
         &self,
         topic: TopicIndex,
         metric: ProducerTopicMetric,
@@ -196,7 +196,12 @@ impl Producer {
     }
 
     /// A metric of one connection.
-    pub fn node_metric(&self, node: Node, metric: ProducerNodeMetric, now: SimTime) -> Option<f64> {
+    pub(crate) fn node_metric(
+        &self,
+        node: Node,
+        metric: ProducerNodeMetric,
+        now: SimTime,
+    ) -> Option<f64> {
         let client = self.java_client()?;
         let slot = match node {
             Node::Bootstrap(broker) => Connections::bootstrap_slot(broker),

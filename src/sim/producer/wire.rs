@@ -39,7 +39,7 @@ impl Connections {
 
     /// Whether `channel` is the current, open connection of its slot.
     #[inline]
-    pub fn is_current(&self, channel: Channel) -> bool {
+    pub(crate) fn is_current(&self, channel: Channel) -> bool {
         let connection = self.get(channel.slot);
         connection.generation == channel.generation
             && connection.state != ConnectionState::Disconnected
@@ -338,13 +338,13 @@ impl Connections {
     }
 
     /// Allocates an empty request for a connection.
-    pub fn open_request(&self, ctx: &mut Context<'_>, slot: Slot, api: ApiKey) -> RequestId {
+    pub(crate) fn open_request(&self, ctx: &mut Context<'_>, slot: Slot, api: ApiKey) -> RequestId {
         ctx.requests
             .open(self.channel(slot), self.broker_of(slot), api, ctx.now)
     }
 
     /// Handles process death: closes all sockets and drops their in-flight requests.
-    pub fn hang_up(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn hang_up(&mut self, ctx: &mut Context<'_>) {
         for slot in 0..self.count() {
             self.abandon_writes(ctx, slot);
             let connection = self.get_mut(slot);

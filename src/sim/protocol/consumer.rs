@@ -24,7 +24,7 @@ use crate::sim::time::SimSpan;
 
 /// A call's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CallId {
+pub(crate) struct CallId {
     slot: u32,
     uses: u32,
 }
@@ -37,7 +37,7 @@ impl CallId {
 
 /// One TCP connection of a consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ConnectionId {
+pub(crate) struct ConnectionId {
     /// The consumer.
     pub consumer: ConsumerIndex,
     /// Broker and lane packed into one number, to keep events small.
@@ -78,15 +78,15 @@ impl ConnectionId {
 }
 
 /// A group's `member.id`; 0 is none.
-pub type MemberId = u32;
+pub(crate) type MemberId = u32;
 
 /// A member in one generation of its group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Identity {
+pub(crate) struct Identity {
     /// The consumer group.
     pub group: GroupIndex,
     /// The member id.
-    pub member: MemberId,
+    pub(crate) member: MemberId,
     /// The group generation.
     pub generation: i32,
 }
@@ -95,20 +95,20 @@ pub struct Identity {
 #[derive(Clone, Debug)]
 pub struct Call {
     /// The connection that carries it.
-    pub wire: ConnectionId,
+    pub(crate) wire: ConnectionId,
     /// The request.
     pub request: ConsumerRequest,
     /// The response.
     pub response: ConsumerResponse,
     /// The response's size on the wire.
-    pub response_bytes: u32,
+    pub(crate) response_bytes: u32,
     /// The real client's request that carried it, and that takes the response back.
     pub origin: Option<RequestId>,
 }
 
 /// A consumer's request to a broker.
 #[derive(Clone, Debug)]
-pub enum ConsumerRequest {
+pub(crate) enum ConsumerRequest {
     /// TCP SYN.
     Connect,
     /// `ApiVersions`, first on every connection.
@@ -180,7 +180,7 @@ impl From<u64> for Commit {
 
 /// Why a member leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Leaving {
+pub(crate) enum Leaving {
     /// `close()`.
     Closed,
     /// `max.poll.interval.ms` passed.
@@ -189,23 +189,23 @@ pub enum Leaving {
 
 /// A `JoinGroup` request.
 #[derive(Clone, Debug)]
-pub struct Join {
+pub(crate) struct Join {
     /// The group to join.
     pub group: GroupIndex,
     /// The member id; 0 for a new member.
-    pub member: MemberId,
+    pub(crate) member: MemberId,
     /// `group.instance.id`.
-    pub instance: Option<Arc<str>>,
+    pub(crate) instance: Option<Arc<str>>,
     /// Topics that it subscribes to.
     pub topics: Vec<TopicIndex>,
     /// Assignors that it supports, in order of preference.
-    pub assignors: Vec<Assignor>,
+    pub(crate) assignors: Vec<Assignor>,
     /// The partitions that it owns.
-    pub owned: Vec<PartitionIndex>,
+    pub(crate) owned: Vec<PartitionIndex>,
     /// `session.timeout.ms`.
     pub session: SimSpan,
     /// `max.poll.interval.ms`, as the rebalance timeout.
-    pub rebalance: SimSpan,
+    pub(crate) rebalance: SimSpan,
     /// Set for a real client.
     pub(crate) protocols: Option<Arc<Protocols>>,
 }
@@ -215,18 +215,18 @@ pub struct Join {
 /// It covers every partition in the fetch session of its connection (KIP-227), but lists only those
 /// that join. A partition leaves the session when a response has records or an error for it.
 #[derive(Clone, Debug)]
-pub struct Fetch {
+pub(crate) struct Fetch {
     /// Whether it starts a new session.
-    pub is_full: bool,
+    pub(crate) is_full: bool,
     /// Its number among the consumer's fetches.
-    pub turn: u64,
+    pub(crate) turn: u64,
     /// The broker's session, once the broker has read the request.
     pub session: Option<u32>,
     /// In the request, the partitions that join; in the response, those that leave.
     pub parts: SmallVec<[FetchPart; 1]>,
     /// Offset ranges in the response that the application must not see: control records and, with
     /// `read_committed`, aborted ones. They are ordered by partition, then by offset.
-    pub hidden: Vec<(PartitionIndex, u64, u64)>,
+    pub(crate) hidden: Vec<(PartitionIndex, u64, u64)>,
 }
 
 impl Fetch {
@@ -244,13 +244,13 @@ impl Fetch {
 
 /// One partition of a fetch.
 #[derive(Clone, Copy, Debug)]
-pub struct FetchPart {
+pub(crate) struct FetchPart {
     /// The partition.
     pub partition: PartitionIndex,
     /// Its index in the session, which it keeps when it leaves.
-    pub slot: u32,
+    pub(crate) slot: u32,
     /// The turn of its last fetch, and its index in the assignment. The lowest is read first.
-    pub order: (u64, u32),
+    pub(crate) order: (u64, u32),
     /// First offset wanted.
     pub from: u64,
     /// Offset after the last record in the response. After a truncation, it is the offset at which
@@ -261,7 +261,7 @@ pub struct FetchPart {
     /// Bytes of records in the response.
     pub bytes: u64,
     /// How long the consumer takes to decompress them.
-    pub decompression: SimSpan,
+    pub(crate) decompression: SimSpan,
     /// The first offset that this consumer may not read yet: the leader's high watermark, or its
     /// last stable offset.
     pub high_watermark: u64,
@@ -289,7 +289,7 @@ impl FetchPart {
 
 /// A broker's response to a consumer.
 #[derive(Clone, Debug)]
-pub enum ConsumerResponse {
+pub(crate) enum ConsumerResponse {
     /// No response yet, or a success without a body.
     Nothing,
     /// The connection was accepted.
@@ -318,35 +318,35 @@ pub enum ConsumerResponse {
 
 /// The response to `JoinGroup`.
 #[derive(Clone, Debug)]
-pub struct Joined {
+pub(crate) struct Joined {
     /// The member's id.
-    pub member: MemberId,
+    pub(crate) member: MemberId,
     /// The new generation.
     pub generation: i32,
     /// The assignor that all members support and most prefer.
-    pub assignor: Assignor,
+    pub(crate) assignor: Assignor,
     /// All members, in order, for the group leader; empty for the others.
     pub members: Vec<MemberInfo>,
 }
 
 /// A member's subscription, as the group leader receives it.
 #[derive(Clone, Debug)]
-pub struct MemberInfo {
+pub(crate) struct MemberInfo {
     /// The member's id.
-    pub member: MemberId,
+    pub(crate) member: MemberId,
     /// `group.instance.id`: assignors take static members first, in this order.
-    pub instance: Option<Arc<str>>,
+    pub(crate) instance: Option<Arc<str>>,
     /// The consumer's index, by which dynamic members are ordered.
     pub consumer: ConsumerIndex,
     /// Topics that it subscribes to.
     pub topics: Vec<TopicIndex>,
     /// The partitions that it owned when it joined.
-    pub owned: Vec<PartitionIndex>,
+    pub(crate) owned: Vec<PartitionIndex>,
 }
 
 /// All calls in flight.
 #[derive(Clone, Debug, Default)]
-pub struct Calls {
+pub(crate) struct Calls {
     slots: Pool<Slot>,
 }
 
@@ -381,7 +381,7 @@ impl Calls {
     }
 
     #[inline]
-    pub fn prefetch(&self, id: CallId) {
+    pub(crate) fn prefetch(&self, id: CallId) {
         prefetch_from(&self.slots[id.slot].uses, size_of::<Slot>());
     }
 
@@ -407,7 +407,7 @@ impl Calls {
 
     /// The number of calls in flight, for detecting leaks.
     #[cfg(test)]
-    pub fn live(&self) -> usize {
+    pub(crate) fn live(&self) -> usize {
         self.slots.in_use()
     }
 }

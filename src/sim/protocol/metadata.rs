@@ -5,29 +5,29 @@ use std::sync::{Arc, LazyLock};
 
 /// One version of the cluster metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Image {
+pub(crate) struct Image {
     /// Grows by one with every change.
     pub version: u64,
     /// By [`PartitionIndex`].
     pub partitions: Vec<PartitionImage>,
     /// By [`BrokerIndex`]: registered and not fenced.
-    pub unfenced: Vec<bool>,
+    pub(crate) unfenced: Vec<bool>,
     /// By [`TopicIndex`].
     pub topics: Vec<TopicImage>,
 }
 
 /// One topic in an image.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct TopicImage {
+pub(crate) struct TopicImage {
     /// Its partitions by number; none while the cluster does not have the topic.
     pub partitions: Arc<[PartitionIndex]>,
     /// The number of times a topic of this name was deleted. It replaces Kafka's topic id.
-    pub deletions: u32,
+    pub(crate) deletions: u32,
 }
 
 /// One partition in an image.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PartitionImage {
+pub(crate) struct PartitionImage {
     /// Its leader.
     pub leader: Option<BrokerIndex>,
     /// Leader epoch.
@@ -37,18 +37,18 @@ pub struct PartitionImage {
     /// In-sync replicas.
     pub isr: Vec<BrokerIndex>,
     /// Replicas that left the ISR while too few remained, and may lead when it is empty.
-    pub elr: Vec<BrokerIndex>,
+    pub(crate) elr: Vec<BrokerIndex>,
     /// The last leader, while the partition has none.
-    pub last_known_leader: Option<BrokerIndex>,
+    pub(crate) last_known_leader: Option<BrokerIndex>,
     /// Whether its leader was elected without being in sync.
     pub recovery: Recovery,
     /// Whether the partition was deleted with its topic.
-    pub is_deleted: bool,
+    pub(crate) is_deleted: bool,
 }
 
 /// A leader's recovery state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Recovery {
+pub(crate) enum Recovery {
     /// It was elected cleanly, or has changed the ISR since an unclean election.
     Recovered,
     /// It was elected uncleanly, and its ISR has not changed since.
@@ -79,7 +79,7 @@ impl Image {
     }
 
     /// All partitions of a topic that this version knows, in order of their numbers.
-    pub fn partitions_of(&self, topic: TopicIndex) -> impl Iterator<Item = PartitionIndex> {
+    pub(crate) fn partitions_of(&self, topic: TopicIndex) -> impl Iterator<Item = PartitionIndex> {
         self.topic(topic).partitions.iter().copied()
     }
 

@@ -22,7 +22,7 @@ use crate::sim::time::SimTime;
 
 /// A request's slot in its pool, and the slot's use count, which detects stale ids.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RequestId {
+pub(crate) struct RequestId {
     slot: u32,
     uses: u32,
 }
@@ -35,7 +35,7 @@ impl RequestId {
 
 /// The kind of a producer's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ApiKey {
+pub(crate) enum ApiKey {
     /// First on every connection; also stands for each TLS and SASL round trip.
     ApiVersions,
     /// Topics and brokers.
@@ -55,7 +55,7 @@ pub struct Request {
     uses: u32,
     holders: u8,
     /// The kind of request.
-    pub api: ApiKey,
+    pub(crate) api: ApiKey,
     /// Produce: `acks` as on the wire, 0, 1 or -1.
     pub acks: i8,
     /// The destination broker.
@@ -67,38 +67,38 @@ pub struct Request {
     /// Bytes of the request on the wire.
     pub bytes: u32,
     /// Produce: bytes of a response to all its batches.
-    pub response_bytes: u32,
+    pub(crate) response_bytes: u32,
     /// `throttle_time_ms` of the response.
-    pub throttle_ms: u32,
+    pub(crate) throttle_ms: u32,
     /// Produce: how long the broker may wait for replicas, in milliseconds.
     pub timeout_ms: u32,
     /// Produce: one batch per partition.
     pub parts: Vec<Part>,
     /// Bytes written to its connection up to its end.
-    pub stream_end: u64,
+    pub(crate) stream_end: u64,
     /// When the client handed it to its socket.
     pub sent: SimTime,
     /// When the client gave up writing it; `NEVER` otherwise. No broker reads it after that.
     pub(crate) abandoned: SimTime,
     /// When the broker had received all of it.
-    pub arrived: SimTime,
+    pub(crate) arrived: SimTime,
     /// Produce only: when it entered the request queue, and when a handler took it.
-    pub queued: SimTime,
-    pub dequeued: SimTime,
+    pub(crate) queued: SimTime,
+    pub(crate) dequeued: SimTime,
     /// When the leader's appends were done.
     pub appended: SimTime,
     /// When the broker responded.
-    pub answered: SimTime,
+    pub(crate) answered: SimTime,
     /// Metadata: the requested topics.
     pub topics: Vec<TopicIndex>,
     /// Metadata: those of them that the client may not describe.
-    pub denied_topics: Vec<TopicIndex>,
+    pub(crate) denied_topics: Vec<TopicIndex>,
     /// Metadata: the broker's image at the time of the response.
-    pub image: Option<Arc<Image>>,
+    pub(crate) image: Option<Arc<Image>>,
     /// `InitProducerId`: the id and epoch given, unless the client is not authorized.
     pub producer_id: Option<(i64, i16)>,
     /// The transactional part of the request and its response.
-    pub transaction: Option<Box<Transact>>,
+    pub(crate) transaction: Option<Box<Transact>>,
     /// Set if a real client sent it.
     pub(crate) external: Option<Box<Exchange>>,
 }
@@ -116,7 +116,7 @@ impl Request {
     }
 
     /// Whether the broker sends no response: a Produce with `acks=0`.
-    pub fn is_unanswered(&self) -> bool {
+    pub(crate) fn is_unanswered(&self) -> bool {
         self.api == ApiKey::Produce && self.acks == 0
     }
 
@@ -153,7 +153,7 @@ impl Request {
 
 /// One batch of a produce request and its response.
 #[derive(Clone, Copy, Debug)]
-pub struct Part {
+pub(crate) struct Part {
     /// The destination partition.
     pub partition: PartitionIndex,
     /// The client's id for the batch.
@@ -169,9 +169,9 @@ pub struct Part {
     /// Bytes with header, as they are sent.
     pub bytes: u32,
     /// Bytes with header, before compression.
-    pub plain_bytes: u32,
+    pub(crate) plain_bytes: u32,
     /// Bytes with header in the log, after any recompression by the broker.
-    pub stored_bytes: u32,
+    pub(crate) stored_bytes: u32,
     /// How the batch is compressed.
     pub codec: CompressionType,
     /// Ordinal of the first record.
@@ -179,16 +179,16 @@ pub struct Part {
     /// The error in the response; `None` is success.
     pub error: Option<ErrorCode>,
     /// The current leader and its epoch, as a former leader reports them (KIP-951).
-    pub current_leader: Option<(BrokerIndex, u32)>,
+    pub(crate) current_leader: Option<(BrokerIndex, u32)>,
     /// Offset of the first record, once appended.
     pub base_offset: Option<u64>,
     /// For acks=all: the high watermark that must be reached.
-    pub required_offset: u64,
+    pub(crate) required_offset: u64,
 }
 
 /// All requests in flight.
 #[derive(Clone, Debug, Default)]
-pub struct Requests {
+pub(crate) struct Requests {
     slots: Pool<Request>,
 }
 
@@ -242,13 +242,13 @@ impl Requests {
     }
 
     /// Whether this request still has a holder, and its slot has not been reused.
-    pub fn is_live(&self, id: RequestId) -> bool {
+    pub(crate) fn is_live(&self, id: RequestId) -> bool {
         let request = self.get(id);
         request.uses == id.uses && request.holders > 0
     }
 
     /// Whether the network or broker has dropped a request that its client still waits for.
-    pub fn is_lost(&self, id: RequestId) -> bool {
+    pub(crate) fn is_lost(&self, id: RequestId) -> bool {
         self.get(id).holders == 1
     }
 
@@ -258,7 +258,7 @@ impl Requests {
     }
 
     /// Releases one holder's reference.
-    pub fn release(&mut self, id: RequestId) {
+    pub(crate) fn release(&mut self, id: RequestId) {
         let request = self.get_mut(id);
         assert!(
             request.uses == id.uses,
@@ -275,13 +275,13 @@ impl Requests {
     }
 
     /// The most requests that were ever in flight at once.
-    pub fn slots(&self) -> usize {
+    pub(crate) fn slots(&self) -> usize {
         self.slots.capacity()
     }
 
     /// The number of requests that have a holder, for detecting leaks.
     #[cfg(test)]
-    pub fn live(&self) -> usize {
+    pub(crate) fn live(&self) -> usize {
         self.slots.in_use()
     }
 

@@ -9,23 +9,23 @@ use crate::sim::protocol::consumer::Identity;
 use crate::sim::time::SimSpan;
 
 /// The delay of every handover. It bounds how far the producer runs ahead or behind.
-pub const HANDOVER: SimSpan = SimSpan::from_micros(1);
+pub(crate) const HANDOVER: SimSpan = SimSpan::from_micros(1);
 
 /// The records of one `poll()`, and what to do after sending them.
 #[derive(Clone, Debug)]
-pub struct Work {
+pub(crate) struct Work {
     /// The process that polled; a restarted producer ignores older work.
     pub process: u16,
-    pub ranges: Vec<Polled>,
+    pub(crate) ranges: Vec<Polled>,
     /// The next offset of each partition, if the transaction ends with this work.
-    pub offsets: Option<Vec<(TopicPartition, u64)>>,
+    pub(crate) offsets: Option<Vec<(TopicPartition, u64)>>,
     /// The member and generation under which the transaction's first record was read.
-    pub identity: Identity,
+    pub(crate) identity: Identity,
 }
 
 /// Consecutive records of one partition.
 #[derive(Clone, Copy, Debug)]
-pub struct Polled {
+pub(crate) struct Polled {
     pub partition: PartitionIndex,
     pub from: u64,
     pub to: u64,
@@ -49,7 +49,7 @@ pub enum Signal {
 
 /// How work ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Completion {
+pub(crate) enum Completion {
     /// The records are in a transaction that stays open.
     Open,
     /// The output was flushed or committed.

@@ -13,9 +13,9 @@ const REQUEST_BYTES: u32 = 40;
 
 /// The transactional part of a request. Except for Produce, that is the whole request.
 #[derive(Clone, Debug)]
-pub struct Transact {
+pub(crate) struct Transact {
     /// The request.
-    pub ask: TxnAsk,
+    pub(crate) ask: TxnAsk,
     /// The response.
     pub answer: TxnAnswer,
 }
@@ -30,7 +30,7 @@ impl Transact {
 
 /// A transactional producer's request.
 #[derive(Clone, Debug)]
-pub enum TxnAsk {
+pub(crate) enum TxnAsk {
     /// A transactional Produce, with the transactional id and the transaction version.
     Produce(Arc<str>, TransactionVersion),
     /// `FindCoordinator`.
@@ -83,7 +83,7 @@ impl TxnAsk {
 
 /// A producer's claim to a transactional id, as sent in its requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Owner {
+pub(crate) struct Owner {
     /// The transactional id.
     pub transactional_id: Arc<str>,
     /// Its producer id and epoch.
@@ -92,7 +92,7 @@ pub struct Owner {
 
 /// The key of a `FindCoordinator` request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CoordinatorKey {
+pub(crate) enum CoordinatorKey {
     /// A transactional id.
     Transaction(Arc<str>),
     /// A consumer group.
@@ -101,7 +101,7 @@ pub enum CoordinatorKey {
 
 /// A broker's response to a transactional request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TxnAnswer {
+pub(crate) enum TxnAnswer {
     /// Success, or no response yet.
     Done,
     /// The request failed with this error.

@@ -9,7 +9,7 @@ mod handshake;
 
 use std::sync::Arc;
 
-pub use handshake::{Handshake, Progress};
+pub(crate) use handshake::{Handshake, Progress};
 
 use crate::compact::{Sort, SortedMap};
 use crate::kafka::acl::{self, AclOperation, Authorizer, ResourceType};
@@ -24,7 +24,7 @@ use crate::sim::ids::{BrokerIndex, ConsumerIndex};
 use crate::sim::time::SimTime;
 
 #[derive(Clone, Debug)]
-pub struct Access {
+pub(crate) struct Access {
     clients: SortedMap<ClientIndex, Identity>,
     /// By consumer; every fetch response needs it.
     receive_windows: Arc<Vec<u32>>,

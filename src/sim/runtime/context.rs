@@ -27,17 +27,17 @@ use crate::sim::tracking::records::RecordBook;
 use crate::sim::workload::{KeyTables, KeyTallies};
 
 /// The current time and the shared state that an actor may use.
-pub struct Context<'a> {
+pub(crate) struct Context<'a> {
     /// The actor's current time: the event's, or later when it runs ahead.
     pub now: SimTime,
     /// Whether the run is large enough to gain from prefetching.
-    pub prefetches: bool,
+    pub(crate) prefetches: bool,
     /// The run's configuration.
     pub config: &'a Config,
     /// All links.
-    pub network: &'a mut Network,
+    pub(crate) network: &'a mut Network,
     /// Addresses, credentials and ACLs.
-    pub access: &'a mut Access,
+    pub(crate) access: &'a mut Access,
     /// Requests in flight.
     pub requests: &'a mut Requests,
     /// Requests of consumers in flight.
@@ -45,19 +45,19 @@ pub struct Context<'a> {
     /// The scheduled events.
     pub queue: &'a mut EventQueue<Event>,
     /// The output that has not been drained yet.
-    pub outbox: &'a mut Outbox,
+    pub(crate) outbox: &'a mut Outbox,
     /// How often each key was sent.
-    pub key_tallies: &'a mut KeyTallies,
+    pub(crate) key_tallies: &'a mut KeyTallies,
     /// The keys of loads with their partitions.
-    pub key_tables: &'a mut KeyTables,
+    pub(crate) key_tables: &'a mut KeyTables,
     /// Individually tracked records.
     pub records: &'a mut RecordBook,
     /// The positions of each tracked key's records.
-    pub key_places: &'a mut KeyPlaces,
+    pub(crate) key_places: &'a mut KeyPlaces,
     /// The order in which groups read each key's records.
-    pub read_order: &'a mut ReadOrder,
+    pub(crate) read_order: &'a mut ReadOrder,
     /// Which offsets groups have consumed.
-    pub coverage: &'a mut Coverage,
+    pub(crate) coverage: &'a mut Coverage,
 }
 
 impl Context<'_> {
@@ -127,7 +127,7 @@ impl Context<'_> {
 
     /// Emits a flow.
     #[inline]
-    pub fn flow(&mut self, rank: Rank, flow: Flow) {
+    pub(crate) fn flow(&mut self, rank: Rank, flow: Flow) {
         self.outbox.flow(rank, flow);
     }
 }
@@ -136,7 +136,7 @@ impl Context<'_> {
 /// added consumers follow in alternation, so that neither kind's ranks depend on the other.
 impl Rank {
     /// The controller, and events that belong to no entity.
-    pub const CONTROLLER: Self = Self(0);
+    pub(crate) const CONTROLLER: Self = Self(0);
 
     /// A broker.
     #[inline]
@@ -167,7 +167,7 @@ impl Rank {
     }
 
     /// The first rank of the clients that commands add.
-    pub fn first_added(config: &Config) -> usize {
+    pub(crate) fn first_added(config: &Config) -> usize {
         1 + config.brokers.len() + config.first_producers().len() + config.first_consumers().len()
     }
 

@@ -10,7 +10,7 @@ use crate::sim::runtime::network::{Lane, LinkIndex};
 
 /// An event in the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
+pub(crate) enum Event {
     /// A producer's wake-up: for a record, a timer, or the end of its run-ahead. Only the latest
     /// `turn` is valid; earlier ones have been replaced.
     Run { producer: ProducerIndex, turn: u32 },
@@ -179,7 +179,7 @@ const _: () = assert!(size_of::<Event>() <= 16, "events must stay small");
 
 /// A message on a network link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Message {
+pub(crate) enum Message {
     /// TCP SYN of a client.
     Connect(Channel),
     /// The broker accepted the connection.
@@ -219,11 +219,11 @@ pub enum Message {
 /// One TCP connection of a client: the slot in its connection table and how often that slot was
 /// used, so that what belongs to an earlier connection is recognised.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Channel {
+pub(crate) struct Channel {
     /// The producer.
     pub producer: ProducerIndex,
     /// Bootstrap addresses first, then brokers.
-    pub slot: u16,
+    pub(crate) slot: u16,
     /// The number of connections made in this slot.
     pub generation: u32,
 }
@@ -249,11 +249,11 @@ impl Channel {
 
 /// The replica fetcher thread of one broker for one other (`num.replica.fetchers` = 1).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Fetcher {
+pub(crate) struct Fetcher {
     /// The broker that fetches.
-    pub follower: BrokerIndex,
+    pub(crate) follower: BrokerIndex,
     /// The broker that it fetches from.
     pub leader: BrokerIndex,
     /// Counts the fetcher's restarts, so that messages of an earlier one are recognised.
-    pub turn: u32,
+    pub(crate) turn: u32,
 }

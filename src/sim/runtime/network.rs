@@ -11,7 +11,7 @@ mod link;
 mod stream;
 mod transmit;
 
-pub use link::Arrival;
+pub(crate) use link::Arrival;
 pub(crate) use transmit::Side;
 
 use smallvec::SmallVec;
@@ -36,11 +36,11 @@ const FIRST_ADDED_MEMBER: usize = 1 << 30;
 
 /// A link's index in [`Network`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct LinkIndex(u32);
+pub(crate) struct LinkIndex(u32);
 
 /// A direction on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Direction {
+pub(crate) enum Direction {
     /// From the producer, from the broker with the lower index, or from the controller.
     Forward = 0,
     /// Towards them.
@@ -50,7 +50,7 @@ pub enum Direction {
 impl Direction {
     /// The direction from one broker to another.
     #[inline]
-    pub fn between(from: BrokerIndex, to: BrokerIndex) -> Self {
+    pub(crate) fn between(from: BrokerIndex, to: BrokerIndex) -> Self {
         if from < to {
             Self::Forward
         } else {
@@ -61,7 +61,7 @@ impl Direction {
 
 /// All links.
 #[derive(Clone, Debug)]
-pub struct Network {
+pub(crate) struct Network {
     links: Vec<Link>,
     direction_states: Vec<DirectionState>,
     /// The controller, brokers, consumers, producers, then the clients that commands add.
@@ -100,7 +100,7 @@ enum Faults {
 
 /// A slot for one connection at a time on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Lane {
+pub(crate) enum Lane {
     /// A producer's to a broker from metadata; a consumer's for records; the replica fetcher of the
     /// broker with the lower index.
     Regular = 0,
@@ -112,9 +112,9 @@ pub enum Lane {
 
 /// One TCP connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Socket {
+pub(crate) struct Socket {
     pub link: LinkIndex,
-    pub lane: Lane,
+    pub(crate) lane: Lane,
     /// Grows with every connection on the lane.
     pub generation: u32,
 }
@@ -265,7 +265,7 @@ impl Network {
     }
 
     #[inline]
-    pub fn producer_socket(&self, channel: Channel) -> Socket {
+    pub(crate) fn producer_socket(&self, channel: Channel) -> Socket {
         Socket {
             link: self.client(channel.producer, channel.broker(self.brokers)),
             lane: channel.lane(self.brokers),
@@ -274,7 +274,7 @@ impl Network {
     }
 
     #[inline]
-    pub fn consumer_socket(&self, wire: ConnectionId) -> Socket {
+    pub(crate) fn consumer_socket(&self, wire: ConnectionId) -> Socket {
         Socket {
             link: self.consumer(wire.consumer, wire.broker()),
             lane: wire.lane(),
@@ -283,7 +283,7 @@ impl Network {
     }
 
     #[inline]
-    pub fn fetcher_socket(&self, fetcher: Fetcher) -> Socket {
+    pub(crate) fn fetcher_socket(&self, fetcher: Fetcher) -> Socket {
         let Fetcher {
             follower,
             leader,
@@ -300,7 +300,7 @@ impl Network {
         }
     }
 
-    pub fn peer_socket(&self, a: BrokerIndex, b: BrokerIndex) -> Socket {
+    pub(crate) fn peer_socket(&self, a: BrokerIndex, b: BrokerIndex) -> Socket {
         Socket {
             link: self.replica(a, b),
             lane: Lane::Peer,
@@ -320,7 +320,7 @@ impl Network {
 
     /// The link between two brokers.
     #[inline]
-    pub fn replica(&self, a: BrokerIndex, b: BrokerIndex) -> LinkIndex {
+    pub(crate) fn replica(&self, a: BrokerIndex, b: BrokerIndex) -> LinkIndex {
         let low = a.min(b);
         let high = a.max(b);
         let base = self.producers * self.brokers;
@@ -328,7 +328,7 @@ impl Network {
     }
 
     /// The link between the controller and a broker.
-    pub fn controller(&self, broker: BrokerIndex) -> LinkIndex {
+    pub(crate) fn controller(&self, broker: BrokerIndex) -> LinkIndex {
         let base = self.producers * self.brokers + self.brokers * self.brokers;
         LinkIndex((base + broker.index()) as u32)
     }
@@ -345,7 +345,7 @@ impl Network {
 
     /// Prefetches a link, and the direction in which something will be sent.
     #[inline]
-    pub fn prefetch(&self, link: LinkIndex, direction: Option<Direction>) {
+    pub(crate) fn prefetch(&self, link: LinkIndex, direction: Option<Direction>) {
         prefetch_at(&self.links, link.0 as usize);
         if let Some(direction) = direction {
             prefetch_at(
@@ -355,7 +355,7 @@ impl Network {
         }
     }
 
-    pub fn prefetch_inbound(&self, producer: ProducerIndex) {
+    pub(crate) fn prefetch_inbound(&self, producer: ProducerIndex) {
         prefetch_at(&self.inbound, producer.index());
     }
 
@@ -376,14 +376,14 @@ impl Network {
 
     /// When the first message on its way to this producer arrives.
     #[inline]
-    pub fn first_inbound(&self, producer: ProducerIndex) -> SimTime {
+    pub(crate) fn first_inbound(&self, producer: ProducerIndex) -> SimTime {
         let arrivals = self.inbound[producer.index()].iter();
         arrivals.fold(SimTime::NEVER, |first, &at| first.min(at))
     }
 
     /// The minimum latency from any broker to this producer: how far it may run ahead, unless a
     /// message is already in flight.
-    pub fn lookahead(&self, producer: ProducerIndex) -> SimSpan {
+    pub(crate) fn lookahead(&self, producer: ProducerIndex) -> SimSpan {
         let first = self.client(producer, BrokerIndex(0)).0 as usize;
         self.links[first..first + self.brokers]
             .iter()
@@ -428,7 +428,7 @@ impl Network {
 
     /// Decides whether a message that is due now passes, is held or is dropped.
     #[inline]
-    pub fn arrive(
+    pub(crate) fn arrive(
         &mut self,
         stream: (Socket, Direction),
         now: SimTime,
@@ -438,7 +438,7 @@ impl Network {
     }
 
     /// Holds a message, and everything behind it on its connection, from `now` to `until`.
-    pub fn stall(
+    pub(crate) fn stall(
         &mut self,
         stream: (Socket, Direction),
         (now, until): (SimTime, SimTime),
@@ -448,12 +448,12 @@ impl Network {
     }
 
     /// Removes a stall of this link that is over.
-    pub fn take_stall(&mut self, link: LinkIndex, now: SimTime) -> Option<Stall> {
+    pub(crate) fn take_stall(&mut self, link: LinkIndex, now: SimTime) -> Option<Stall> {
         self.links[link.0 as usize].take_stall(now)
     }
 
     /// The producer that this direction of a link leads to, if any.
-    pub fn receiving_producer(
+    pub(crate) fn receiving_producer(
         &self,
         link: LinkIndex,
         direction: Direction,
@@ -465,18 +465,18 @@ impl Network {
     }
 
     /// Whether connections over this link are refused.
-    pub fn is_refusing(&self, link: LinkIndex) -> bool {
+    pub(crate) fn is_refusing(&self, link: LinkIndex) -> bool {
         self.links[link.0 as usize].passing == Passing::Refusing
     }
 
     /// Whether messages pass.
-    pub fn is_open(&self, link: LinkIndex) -> bool {
+    pub(crate) fn is_open(&self, link: LinkIndex) -> bool {
         self.links[link.0 as usize].passing == Passing::Open
     }
 
     /// Whether a connection over this link is lost by now: it was reset, or nothing passed for as
     /// long as its ends wait for a response.
-    pub fn has_broken(&self, link: LinkIndex, now: SimTime, timeout: SimSpan) -> bool {
+    pub(crate) fn has_broken(&self, link: LinkIndex, now: SimTime, timeout: SimSpan) -> bool {
         let link = &self.links[link.0 as usize];
         match link.passing {
             Passing::Open => false,
@@ -500,7 +500,7 @@ impl Network {
     }
 
     /// All links that join `a` and `b`.
-    pub fn between(&self, a: Peer, b: Peer) -> Vec<LinkIndex> {
+    pub(crate) fn between(&self, a: Peer, b: Peer) -> Vec<LinkIndex> {
         // Each host has one row of links, to every broker.
         let rows = match (a, b) {
             (Peer::Producer(it), _) | (_, Peer::Producer(it))
@@ -528,7 +528,7 @@ impl Network {
     }
 
     /// The two ends of a link.
-    pub fn ends(&self, link: LinkIndex) -> (Peer, Peer) {
+    pub(crate) fn ends(&self, link: LinkIndex) -> (Peer, Peer) {
         self.links[link.0 as usize].ends
     }
 
@@ -574,7 +574,7 @@ impl Network {
 
     /// Sets the middlebox idle timeout of the client links between two ends, as a function of each
     /// one's configured timeout. Returns whether there is such a link.
-    pub fn set_idle_timeout(
+    pub(crate) fn set_idle_timeout(
         &mut self,
         (a, b): (Peer, Peer),
         timeout: impl Fn(Option<SimSpan>) -> Option<SimSpan>,
@@ -593,7 +593,7 @@ impl Network {
 
 /// A fault begins or ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LinkChange {
+pub(crate) enum LinkChange {
     Apply(LinkFault),
     Revert(LinkFault),
 }

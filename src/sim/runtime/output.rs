@@ -23,7 +23,7 @@ const FLOWS_KEPT: usize = 8_192;
 
 /// Whether there is a [`Flow::Truncated`] among flows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Cuts {
+pub(crate) enum Cuts {
     /// No log was truncated.
     #[default]
     None,
@@ -33,7 +33,7 @@ pub enum Cuts {
 
 /// Collects the engine's output until it is drained.
 #[derive(Clone, Debug)]
-pub struct Outbox {
+pub(crate) struct Outbox {
     facts: Vec<Stamped>,
     /// The other lists of the next batch.
     pending: EventBatch,
@@ -62,7 +62,7 @@ impl Outbox {
     }
 
     /// Makes room for the entities with ranks below `ranks`.
-    pub fn reserve_ranks(&mut self, ranks: usize) {
+    pub(crate) fn reserve_ranks(&mut self, ranks: usize) {
         self.entities.resize(ranks, Entity::default());
     }
 
@@ -92,13 +92,13 @@ impl Outbox {
     }
 
     /// Emits a fact that [`Fact::is_aside`].
-    pub fn aside(&mut self, at: SimTime, rank: Rank, fact: Fact) {
+    pub(crate) fn aside(&mut self, at: SimTime, rank: Rank, fact: Fact) {
         debug_assert!(fact.is_aside());
         self.facts.push(Stamped::aside(at, rank.0, fact));
     }
 
     /// Records a symptom, and reports it unless it repeats a recent one.
-    pub fn symptom(&mut self, at: SimTime, rank: Rank, symptom: Symptom) {
+    pub(crate) fn symptom(&mut self, at: SimTime, rank: Rank, symptom: Symptom) {
         if self.symptoms.record(at, &symptom) {
             self.aside(at, rank, Fact::Symptom(Arc::new(symptom)));
         }
@@ -108,14 +108,19 @@ impl Outbox {
         self.pending.log.push(entry);
     }
 
-    pub fn repeated_refusals(&mut self, producer: ProducerIndex, class: ErrorClass, calls: u64) {
+    pub(crate) fn repeated_refusals(
+        &mut self,
+        producer: ProducerIndex,
+        class: ErrorClass,
+        calls: u64,
+    ) {
         let refusals = &mut self.pending.repeated_refusals;
         *refusals.entry((producer, class)).or_default() += calls;
     }
 
     /// Emits a flow of the entity `rank`, and adds it to the digest.
     #[inline]
-    pub fn flow(&mut self, rank: Rank, flow: Flow) {
+    pub(crate) fn flow(&mut self, rank: Rank, flow: Flow) {
         flow.hash(&mut self.entities[rank.0 as usize].digest);
         self.pending.flows.push(flow);
     }
@@ -180,7 +185,7 @@ fn hand_over<T>(pending: &mut Vec<T>, out: &mut Vec<T>) {
 
 /// A small fixed hash (multiply and fold), the same on every platform and toolchain.
 #[derive(Clone, Debug)]
-pub struct Mix(u64);
+pub(crate) struct Mix(u64);
 
 impl Default for Mix {
     fn default() -> Self {

@@ -15,7 +15,7 @@ use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 
 use sorted::Sorted;
-pub use timers::Timer;
+pub(crate) use timers::Timer;
 use timers::Timers;
 use wheel::Wheel;
 
@@ -23,14 +23,14 @@ use crate::sim::time::SimTime;
 
 /// Identifies the entity that scheduled an event. At equal times, lower ranks go first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Rank(pub u32);
+pub(crate) struct Rank(pub u32);
 
 impl Rank {
     /// A producer's wake-up, which follows all other events of that time except commands.
-    pub const RUN: Self = Self((1 << RANK_BITS) - 2);
+    pub(crate) const RUN: Self = Self((1 << RANK_BITS) - 2);
     /// A command, which comes last at its time, because a user who types it has seen all other
     /// events of that time.
-    pub const COMMAND: Self = Self((1 << RANK_BITS) - 1);
+    pub(crate) const COMMAND: Self = Self((1 << RANK_BITS) - 1);
 }
 
 /// Events that are sorted in advance, so that [`EventQueue::upcoming`] can name them.
@@ -44,7 +44,7 @@ const INSERTION_MAX: usize = 64;
 
 /// Events in order.
 #[derive(Clone, Debug)]
-pub struct EventQueue<E> {
+pub(crate) struct EventQueue<E> {
     /// Events of the slots that the wheel has passed, in order.
     sorted: Sorted<E>,
     wheel: Wheel<E>,
@@ -83,7 +83,7 @@ impl<E: Copy> EventQueue<E> {
     }
 
     /// Makes room for the entities with ranks below `ranks`.
-    pub fn reserve_ranks(&mut self, ranks: usize) {
+    pub(crate) fn reserve_ranks(&mut self, ranks: usize) {
         self.numbers.resize(ranks, 0);
     }
 
@@ -96,7 +96,7 @@ impl<E: Copy> EventQueue<E> {
 
     /// Like [`EventQueue::push`], for an event that makes the timer's earlier ones pointless. They
     /// may be dropped, so that timeouts which rarely expire do not pile up.
-    pub fn push_latest(&mut self, timer: Timer, (at, rank): (SimTime, Rank), event: E) {
+    pub(crate) fn push_latest(&mut self, timer: Timer, (at, rank): (SimTime, Rank), event: E) {
         let entry = Entry::new(at, rank, self.next_number(rank), event);
         if self.wheel.reaches(at) {
             self.insert(entry);
@@ -107,7 +107,7 @@ impl<E: Copy> EventQueue<E> {
 
     /// Schedules `event` under an explicit number, for the ranks above all entities.
     #[inline]
-    pub fn push_numbered(&mut self, at: SimTime, rank: Rank, number: u64, event: E) {
+    pub(crate) fn push_numbered(&mut self, at: SimTime, rank: Rank, number: u64, event: E) {
         self.insert(Entry::new(at, rank, number, event));
     }
 
@@ -136,7 +136,7 @@ impl<E: Copy> EventQueue<E> {
 
     /// Gives each event the time that `new_time` returns, which must not be in the past. Events
     /// keep their rank and number. Those of [`EventQueue::push_latest`] may be left out.
-    pub fn reschedule(&mut self, mut new_time: impl FnMut(SimTime, E) -> SimTime) {
+    pub(crate) fn reschedule(&mut self, mut new_time: impl FnMut(SimTime, E) -> SimTime) {
         let mut entries = std::mem::take(&mut self.heap).into_vec();
         entries.extend(std::iter::from_fn(|| self.sorted.pop_front()));
         entries.extend(self.wheel.take_all());
@@ -179,17 +179,17 @@ impl<E: Copy> EventQueue<E> {
 
     /// The event that will probably be taken after so many others.
     #[inline]
-    pub fn upcoming(&self, after: usize) -> Option<&E> {
+    pub(crate) fn upcoming(&self, after: usize) -> Option<&E> {
         self.sorted.get(after).map(|entry| &entry.event)
     }
 
-    pub fn prefetch_timer(&self, timer: Timer) {
+    pub(crate) fn prefetch_timer(&self, timer: Timer) {
         self.timers.prefetch(timer);
     }
 
     /// Takes the next event, unless it is due after `limit`.
     #[inline]
-    pub fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, E)> {
+    pub(crate) fn pop_until(&mut self, limit: SimTime) -> Option<(SimTime, E)> {
         if self.sorted.len() < LOOKAHEAD_MIN {
             self.sort_more(limit);
         }

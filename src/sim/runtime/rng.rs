@@ -12,7 +12,7 @@ use rand_pcg::Pcg64Mcg;
 /// What a stream decides. The numbers are part of the reproducible behaviour: never renumber.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u16)]
-pub enum Purpose {
+pub(crate) enum Purpose {
     /// Which key a load's thread sends.
     Key = 1,
     /// How large its value is.
@@ -43,7 +43,7 @@ pub enum Purpose {
 
 /// One stream of draws.
 #[derive(Clone, Debug)]
-pub struct Stream(Pcg64Mcg);
+pub(crate) struct Stream(Pcg64Mcg);
 
 impl Stream {
     /// The stream for `purpose` at entity (`major`, `minor`) of a run with `seed`.
@@ -55,13 +55,13 @@ impl Stream {
 
     /// 64 uniform bits.
     #[inline]
-    pub fn bits(&mut self) -> u64 {
+    pub(crate) fn bits(&mut self) -> u64 {
         self.0.next_u64()
     }
 
     /// 32 uniform bits.
     #[inline]
-    pub fn bits32(&mut self) -> u32 {
+    pub(crate) fn bits32(&mut self) -> u32 {
         (self.bits() >> 32) as u32
     }
 
@@ -73,7 +73,7 @@ impl Stream {
     }
 
     /// Exponentially distributed with mean `mean_ns`, in nanoseconds.
-    pub fn exponential_ns(&mut self, mean_ns: f64) -> u64 {
+    pub(crate) fn exponential_ns(&mut self, mean_ns: f64) -> u64 {
         // In (0, 1]: the logarithm is finite.
         let unit = ((self.bits() >> 11) + 1) as f64 / (1_u64 << 53) as f64;
         (-libm::log(unit) * mean_ns) as u64

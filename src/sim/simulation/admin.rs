@@ -12,11 +12,11 @@ use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::SimTime;
 
-pub use crate::sim::view::quorum::{QuorumNode, QuorumView};
+pub(crate) use crate::sim::view::quorum::QuorumView;
 
 impl Simulation {
     /// The state of the controller quorum; an error if no controller is active.
-    pub fn quorum(&self) -> Result<QuorumView, &'static str> {
+    pub(crate) fn quorum(&self) -> Result<QuorumView, &'static str> {
         let network_at = (self.now, &self.network);
         let is_led = self.cluster.is_controlled_at(network_at);
         is_led
@@ -25,7 +25,7 @@ impl Simulation {
     }
 
     /// Checks that the controller would accept a topic creation, deletion or broker configuration.
-    pub fn check_admin(&self, command: &Command) -> Result<(), String> {
+    pub(crate) fn check_admin(&self, command: &Command) -> Result<(), String> {
         self.check_admin_at(self.now, command)
     }
 
@@ -85,27 +85,27 @@ impl Simulation {
     }
 
     /// The dynamic configuration of a broker, or the default of the cluster.
-    pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
+    pub(crate) fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
         self.cluster.broker_configs(broker)
     }
 
     /// Fails with an admin tool's timeout if the broker is not serving.
-    pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
+    pub(crate) fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
         self.cluster.check_answers(broker)
     }
 
     /// A topic's configuration overrides.
-    pub fn topic_configs(&self, topic: TopicIndex) -> &Level {
+    pub(crate) fn topic_configs(&self, topic: TopicIndex) -> &Level {
         self.cluster.topic_configs(topic)
     }
 
     /// Grows with every change of the cluster's metadata.
-    pub fn metadata_version(&self) -> u64 {
+    pub(crate) fn metadata_version(&self) -> u64 {
         self.cluster.controller().image().version
     }
 
     /// How often a topic of this name was deleted.
-    pub fn deletions_of(&self, topic: TopicIndex) -> u32 {
+    pub(crate) fn deletions_of(&self, topic: TopicIndex) -> u32 {
         self.cluster.controller().image().topic(topic).deletions
     }
 }

@@ -13,22 +13,22 @@ use crate::sim::time::SimTime;
 use crate::sim::tracking::records::NotedValue;
 use crate::sim::view::log::LogView;
 
-pub use crate::sim::log::batches::{Content, LogBatch};
+pub(crate) use crate::sim::log::batches::{Content, LogBatch};
 
 /// One `.log` file.
 #[derive(Clone, Debug)]
-pub struct SegmentFile {
+pub(crate) struct SegmentFile {
     /// The offset in its name.
     pub base_offset: u64,
     /// Bytes at its start whose batches have been folded into sums.
-    pub folded_bytes: u64,
+    pub(crate) folded_bytes: u64,
     /// The batches after those.
     pub batches: Vec<LogBatch>,
 }
 
 /// One record of a batch.
 #[derive(Clone, Copy, Debug)]
-pub struct StoredRecord<'a> {
+pub(crate) struct StoredRecord<'a> {
     /// When its producer accepted it.
     pub created: SimTime,
     /// Its key.
@@ -45,7 +45,11 @@ impl Simulation {
     }
 
     /// A partition's segment files on a broker, oldest first; empty if it has no replica there.
-    pub fn segment_files(&self, index: PartitionIndex, broker: BrokerIndex) -> Vec<SegmentFile> {
+    pub(crate) fn segment_files(
+        &self,
+        index: PartitionIndex,
+        broker: BrokerIndex,
+    ) -> Vec<SegmentFile> {
         let partition = self.cluster.partition(index);
         let Some(replica) = partition.replica(broker) else {
             return Vec::new();
@@ -74,7 +78,7 @@ impl Simulation {
     }
 
     /// The record at index `record_index` of a batch, if the topic's records are tracked.
-    pub fn stored_record(
+    pub(crate) fn stored_record(
         &self,
         index: PartitionIndex,
         batch: &LogBatch,

@@ -184,7 +184,7 @@ impl Simulation {
     }
 
     /// The state of the link between two endpoints; the worst one if there are several.
-    pub fn link_state(&self, a: Peer, b: Peer) -> LinkState {
+    pub(crate) fn link_state(&self, a: Peer, b: Peer) -> LinkState {
         let worst = |state: &LinkState| match state {
             LinkState::Up => 0,
             LinkState::Degraded => 1,

@@ -1,5 +1,5 @@
-//! Applies the steps of a command line (an [`Operation`]) to the simulation, and reverts them after
-//! its `--for` duration.
+//! Applies the commands of an [`Operation`] to the simulation, and reverts them after its
+//! `--for` duration.
 
 use std::sync::Arc;
 
@@ -30,7 +30,8 @@ impl Simulation {
                 self.apply_operation(at, resolved);
             }
             Err(reason) => {
-                let (operation, reason) = (Arc::new(operation), reason.into());
+                let operation = Arc::new(operation);
+                let reason = reason.into();
                 self.outbox.aside(
                     at,
                     Rank::CONTROLLER,
@@ -44,7 +45,8 @@ impl Simulation {
         if let Some(deferred) = operation.deferred().cloned() {
             return self.apply_deferred(at, operation, &deferred);
         }
-        let (line, duration) = (operation.line.clone(), operation.duration);
+        let line = operation.line.clone();
+        let duration = operation.duration;
         let mut reverse = Vec::new();
         // The operation is applied if any of its commands without a fact of their own is.
         let mut outcome = None;

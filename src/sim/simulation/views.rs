@@ -84,7 +84,11 @@ impl Simulation {
     }
 
     /// A metric of a consumer's client as it would report it now.
-    pub fn consumer_metric(&self, consumer: ConsumerIndex, metric: ConsumerMetric) -> Option<f64> {
+    pub(crate) fn consumer_metric(
+        &self,
+        consumer: ConsumerIndex,
+        metric: ConsumerMetric,
+    ) -> Option<f64> {
         // A rewind can remove a member that scaling added.
         self.consumers
             .get(consumer.index())?
@@ -92,12 +96,12 @@ impl Simulation {
     }
 
     /// Whether a consumer group's coordinator knows it.
-    pub fn is_group_known(&self, index: GroupIndex) -> bool {
+    pub(crate) fn is_group_known(&self, index: GroupIndex) -> bool {
         self.cluster.is_group_known(index)
     }
 
     /// The offsets that a reset would write, or why it is refused.
-    pub fn plan_reset(
+    pub(crate) fn plan_reset(
         &self,
         reset: &ResetOffsets,
     ) -> Result<Vec<(PartitionIndex, u64)>, Cow<'static, str>> {
@@ -105,7 +109,7 @@ impl Simulation {
     }
 
     /// Fails if a member subscribes to the topic, which forbids deleting its offsets.
-    pub fn check_delete_offsets(
+    pub(crate) fn check_delete_offsets(
         &self,
         index: GroupIndex,
         topic: TopicIndex,
@@ -114,12 +118,12 @@ impl Simulation {
     }
 
     /// Fails unless the group exists and is empty.
-    pub fn check_delete_group(&self, index: GroupIndex) -> Result<(), Cow<'static, str>> {
+    pub(crate) fn check_delete_group(&self, index: GroupIndex) -> Result<(), Cow<'static, str>> {
         self.cluster.check_delete_group(index)
     }
 
     /// The partitions of a group that an action is about, in the order of topics and numbers.
-    pub fn partitions_in_scope(
+    pub(crate) fn partitions_in_scope(
         &self,
         index: GroupIndex,
         scope: &GroupScope,
@@ -138,7 +142,7 @@ impl Simulation {
     }
 
     /// The result of a `kafka-transactions.sh` query, or its error message.
-    pub fn transactions_answer(
+    pub(crate) fn transactions_answer(
         &self,
         inquiry: &TransactionsInquiry,
     ) -> Result<TransactionsAnswer, String> {
@@ -153,12 +157,15 @@ impl Simulation {
     }
 
     /// Checks that `kafka-transactions.sh abort` would succeed. The error is the tool's message.
-    pub fn check_abort(&self, abort: &AbortTransaction) -> Result<(), Cow<'static, str>> {
+    pub(crate) fn check_abort(&self, abort: &AbortTransaction) -> Result<(), Cow<'static, str>> {
         self.cluster.check_abort(abort, &self.config)
     }
 
     /// Checks that `kafka-transactions.sh forceTerminateTransaction` would succeed.
-    pub fn check_termination(&self, transactional_id: &str) -> Result<(), Cow<'static, str>> {
+    pub(crate) fn check_termination(
+        &self,
+        transactional_id: &str,
+    ) -> Result<(), Cow<'static, str>> {
         self.cluster.check_termination(transactional_id)
     }
 
@@ -221,13 +228,13 @@ impl Simulation {
     }
 
     /// Each transactional client's own view of its state.
-    pub fn transactional_clients(&self) -> Vec<TransactionalClientView> {
+    pub(crate) fn transactional_clients(&self) -> Vec<TransactionalClientView> {
         let producers = self.producers.iter();
         producers.filter_map(Producer::transaction_view).collect()
     }
 
     /// Whether a partition has ever received transactional records.
-    pub fn has_transactions(&self, index: PartitionIndex) -> bool {
+    pub(crate) fn has_transactions(&self, index: PartitionIndex) -> bool {
         self.cluster.partition(index).transactions().is_some()
     }
 
@@ -243,7 +250,7 @@ impl Simulation {
     }
 
     /// The outcomes of an operator's election, if it ran now.
-    pub fn plan_election(
+    pub(crate) fn plan_election(
         &self,
         election: ElectionType,
         partition: Option<TopicPartition>,
@@ -257,7 +264,7 @@ impl Simulation {
     }
 
     /// A topic's partition count at the controller; 0 if it does not exist.
-    pub fn partitions_of(&self, topic: TopicIndex) -> u32 {
+    pub(crate) fn partitions_of(&self, topic: TopicIndex) -> u32 {
         let image = self.cluster.controller().image();
         image.topic(topic).partitions.len() as u32
     }
@@ -268,7 +275,7 @@ impl Simulation {
     }
 
     /// Checks a manual replica assignment that adds partitions to a topic.
-    pub fn check_placement(
+    pub(crate) fn check_placement(
         &self,
         topic: TopicIndex,
         replicas: &[Vec<BrokerIndex>],
@@ -277,14 +284,14 @@ impl Simulation {
     }
 
     /// The configuration of a topic that exists.
-    pub fn topic_settings(&self, topic: TopicIndex) -> Option<&TopicSettings> {
+    pub(crate) fn topic_settings(&self, topic: TopicIndex) -> Option<&TopicSettings> {
         let image = self.cluster.controller().image();
         let first = image.topic(topic).partitions.first()?;
         Some(&self.cluster.partition(*first).settings)
     }
 
     /// The quotas of clients, in the order in which they were given.
-    pub fn quotas(&self) -> &[Quota] {
+    pub(crate) fn quotas(&self) -> &[Quota] {
         self.cluster.quotas()
     }
 
@@ -299,13 +306,18 @@ impl Simulation {
     }
 
     /// The keys that were sent most often to a topic, over all producers.
-    pub fn hottest_keys(&self, topic: TopicIndex, most: usize) -> Vec<KeyCount> {
+    pub(crate) fn hottest_keys(&self, topic: TopicIndex, most: usize) -> Vec<KeyCount> {
         self.hottest_keys_where(topic, most, |_| true)
     }
 
     /// The keys that were sent most often to the partition `number` of a topic, by those producers
     /// that send all records of a key there; others may send the same key elsewhere.
-    pub fn hottest_keys_of(&self, topic: TopicIndex, number: u32, most: usize) -> Vec<KeyCount> {
+    pub(crate) fn hottest_keys_of(
+        &self,
+        topic: TopicIndex,
+        number: u32,
+        most: usize,
+    ) -> Vec<KeyCount> {
         self.hottest_keys_where(topic, most, |partition| partition == Some(number))
     }
 
@@ -345,7 +357,7 @@ impl Simulation {
 
     /// The number of keys sent to a topic, and of their records, over all producers. Loads with too
     /// many keys to count are left out.
-    pub fn keys_sent(&self, topic: TopicIndex) -> (u64, u64) {
+    pub(crate) fn keys_sent(&self, topic: TopicIndex) -> (u64, u64) {
         let tallies = self.key_tallies.of_topic(topic);
         let records = tallies.flat_map(|tally| &tally.records);
         records
@@ -382,12 +394,12 @@ impl Simulation {
     }
 
     /// `bufferpool-wait-ratio` as it would read if every unfinished wait ended now.
-    pub fn true_wait_ratio(&self, producer: ProducerIndex) -> Option<f64> {
+    pub(crate) fn true_wait_ratio(&self, producer: ProducerIndex) -> Option<f64> {
         self.producers[producer.index()].true_wait_ratio(self.now)
     }
 
     /// A client's metric of one topic.
-    pub fn topic_metric(
+    pub(crate) fn topic_metric(
         &self,
         producer: ProducerIndex,
         topic: TopicIndex,
@@ -397,7 +409,7 @@ impl Simulation {
     }
 
     /// A client's metric of one connection.
-    pub fn node_metric(
+    pub(crate) fn node_metric(
         &self,
         producer: ProducerIndex,
         node: Node,
@@ -428,7 +440,7 @@ impl Simulation {
 
     /// The number of a topic's keys whose retained records are on more than one partition; `None`
     /// unless its records are tracked.
-    pub fn keys_kept_split(&self, topic: TopicIndex) -> Option<u64> {
+    pub(crate) fn keys_kept_split(&self, topic: TopicIndex) -> Option<u64> {
         if !self.records.notes(topic) {
             return None;
         }
@@ -453,7 +465,7 @@ impl Simulation {
     }
 
     /// The key of a topic that was first found on two partitions, and where it is now.
-    pub fn first_split_key(&self, topic: TopicIndex) -> Option<(&[u8], &KeyHistory)> {
+    pub(crate) fn first_split_key(&self, topic: TopicIndex) -> Option<(&[u8], &KeyHistory)> {
         let (id, history) = self.key_places.first_split(topic)?;
         Some((self.records.key(id), history))
     }
@@ -469,7 +481,7 @@ impl Simulation {
     }
 
     /// Records that groups read out of order, over all of them.
-    pub fn reads_out_of_order_in_all(&self) -> u64 {
+    pub(crate) fn reads_out_of_order_in_all(&self) -> u64 {
         self.read_order.late_reads()
     }
 
@@ -479,7 +491,7 @@ impl Simulation {
     }
 
     /// The keys that producers trace, in order.
-    pub fn traced_keys(&self) -> &[Vec<u8>] {
+    pub(crate) fn traced_keys(&self) -> &[Vec<u8>] {
         self.key_places.traced()
     }
 
@@ -504,7 +516,7 @@ impl Simulation {
     }
 
     /// Each replica's log end offset, in assignment order.
-    pub fn replica_ends(&self, index: PartitionIndex) -> Vec<(BrokerIndex, u64)> {
+    pub(crate) fn replica_ends(&self, index: PartitionIndex) -> Vec<(BrokerIndex, u64)> {
         let replicas = self.cluster.partition(index).replicas.iter();
         replicas
             .map(|replica| (replica.broker, replica.end_offset))
@@ -529,7 +541,7 @@ impl Simulation {
     }
 
     /// Whether a topic's records are tracked individually (`history = "records"`).
-    pub fn remembers_records(&self, topic: TopicIndex) -> bool {
+    pub(crate) fn remembers_records(&self, topic: TopicIndex) -> bool {
         self.records.notes(topic)
     }
 
@@ -540,7 +552,7 @@ impl Simulation {
     }
 
     /// The offset of each tracked record in the log, with the time at which its client accepted it.
-    pub fn record_moments(
+    pub(crate) fn record_moments(
         &self,
         index: PartitionIndex,
     ) -> impl Iterator<Item = (u64, SimTime)> + '_ {
@@ -553,7 +565,7 @@ impl Simulation {
 
     /// The records of a partition's log, as far as they are remembered: offset, producer, ordinal.
     /// Transaction markers are not among them.
-    pub fn log_records(
+    pub(crate) fn log_records(
         &self,
         index: PartitionIndex,
     ) -> impl Iterator<Item = (u64, ProducerIndex, u64)> + '_ {

@@ -104,7 +104,11 @@ pub fn producer(name: &str, given: &[(&str, &str)]) -> ProducerConfig {
 }
 
 /// A producer of some version, without load.
-pub fn producer_of(version: KafkaVersion, name: &str, given: &[(&str, &str)]) -> ProducerConfig {
+pub(crate) fn producer_of(
+    version: KafkaVersion,
+    name: &str,
+    given: &[(&str, &str)],
+) -> ProducerConfig {
     let given = owned(given);
     let (settings, _) = java::validate(version, &given).expect("a valid client");
     ProducerConfig {
@@ -129,7 +133,7 @@ fn owned(given: &[(&str, &str)]) -> Vec<(String, String)> {
 }
 
 /// Adds a consumer group of `members` that reads the topic.
-pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> Config {
+pub(crate) fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> Config {
     let pairs = owned(given);
     let (settings, _) =
         consumer_config::validate(KafkaVersion::DEFAULT, &pairs).expect("a valid client");
@@ -155,7 +159,7 @@ pub fn with_group(mut config: Config, members: u16, given: &[(&str, &str)]) -> C
 }
 
 /// Limits every consumer to processing this many records per second.
-pub fn slow(mut config: Config, records_per_second: u64) -> Config {
+pub(crate) fn slow(mut config: Config, records_per_second: u64) -> Config {
     for consumer in &mut config.consumers {
         consumer.micro_records_per_second = Some(records_per_second * 1_000_000);
     }
@@ -214,7 +218,7 @@ pub fn load(records_per_second: u64) -> LoadConfig {
 }
 
 /// The load without keys.
-pub fn keyless(load: LoadConfig) -> LoadConfig {
+pub(crate) fn keyless(load: LoadConfig) -> LoadConfig {
     LoadConfig {
         keys: cycle(Vec::new(), None),
         ..load
@@ -245,7 +249,7 @@ impl Run {
     }
 
     /// A run advanced to `millis`.
-    pub fn until(config: Config, millis: u64) -> Self {
+    pub(crate) fn until(config: Config, millis: u64) -> Self {
         let mut run = Self::new(config);
         run.to(millis);
         run
@@ -257,7 +261,7 @@ impl Run {
     }
 
     /// Advances to `nanos`.
-    pub fn until_nanos(&mut self, nanos: u64) -> &mut Self {
+    pub(crate) fn until_nanos(&mut self, nanos: u64) -> &mut Self {
         let _ = self
             .simulation
             .advance_to(SimTime::from_nanos(nanos), u64::MAX);
@@ -280,7 +284,7 @@ impl Run {
     }
 
     /// Why commands were refused.
-    pub fn refusal_reasons(&self) -> Vec<&str> {
+    pub(crate) fn refusal_reasons(&self) -> Vec<&str> {
         let reasons = self.facts.iter().filter_map(|stamped| match &stamped.fact {
             Fact::CommandRefused { reason, .. } => Some(reason.as_ref()),
             _ => None,
@@ -289,13 +293,13 @@ impl Run {
     }
 
     /// The times of the matching facts, in milliseconds.
-    pub fn moments(&self, is: impl Fn(&Fact) -> bool) -> Vec<u64> {
+    pub(crate) fn moments(&self, is: impl Fn(&Fact) -> bool) -> Vec<u64> {
         let found = self.facts.iter().filter(|stamped| is(&stamped.fact));
         found.map(|stamped| stamped.at.as_millis()).collect()
     }
 
     /// Whether any fact matches.
-    pub fn saw(&self, is: impl Fn(&Fact) -> bool) -> bool {
+    pub(crate) fn saw(&self, is: impl Fn(&Fact) -> bool) -> bool {
         self.first(is).is_some()
     }
 

@@ -10,7 +10,7 @@ const GAPS_MAX: usize = 16;
 
 /// By group, the partitions in which it has had a position.
 #[derive(Clone, Debug)]
-pub struct Coverage(Vec<SortedMap<TopicPartition, Covered>>);
+pub(crate) struct Coverage(Vec<SortedMap<TopicPartition, Covered>>);
 
 /// One group's progress in one partition.
 #[derive(Clone, Debug, Default)]

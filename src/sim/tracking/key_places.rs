@@ -14,7 +14,7 @@ use crate::sim::time::SimTime;
 use crate::sim::tracking::records::KeyId;
 
 /// The most positions kept for one traced key.
-pub const POSITIONS_MAX: usize = 10_000;
+pub(crate) const POSITIONS_MAX: usize = 10_000;
 
 /// The records of one key on one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,9 +22,9 @@ pub struct KeySpan {
     /// The partition.
     pub partition: PartitionIndex,
     /// Offset of the first.
-    pub first_offset: u64,
+    pub(crate) first_offset: u64,
     /// Offset of the last.
-    pub last_offset: u64,
+    pub(crate) last_offset: u64,
     /// The number of records.
     pub records: u64,
     /// When the first was appended.
@@ -35,7 +35,7 @@ pub struct KeySpan {
 
 /// One record of a traced key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct KeyPosition {
+pub(crate) struct KeyPosition {
     /// The record's partition.
     pub partition: PartitionIndex,
     /// Its offset.
@@ -50,12 +50,12 @@ pub struct KeyHistory {
     /// Its partitions, in order of first use.
     pub spans: Vec<KeySpan>,
     /// Every record in order of time, for traced keys, up to [`POSITIONS_MAX`].
-    pub positions: Vec<KeyPosition>,
+    pub(crate) positions: Vec<KeyPosition>,
 }
 
 /// The key histories of all topics whose records are tracked.
 #[derive(Clone, Debug, Default)]
-pub struct KeyPlaces {
+pub(crate) struct KeyPlaces {
     /// By topic.
     topics: Vec<TopicKeys>,
     /// The keys whose every position is kept.
@@ -160,7 +160,7 @@ impl KeyPlaces {
     }
 
     /// The topic's key that was split first, with its history.
-    pub fn first_split(&self, topic: TopicIndex) -> Option<(KeyId, &KeyHistory)> {
+    pub(crate) fn first_split(&self, topic: TopicIndex) -> Option<(KeyId, &KeyHistory)> {
         let topic = self
             .topics
             .get(topic.index())

@@ -32,9 +32,9 @@ pub struct LateRead {
     /// When it was written.
     pub written: SimTime,
     /// The partition of the later record of its key that was read first.
-    pub overtaken_on: PartitionIndex,
+    pub(crate) overtaken_on: PartitionIndex,
     /// When that one was written.
-    pub overtaken_by: SimTime,
+    pub(crate) overtaken_by: SimTime,
 }
 
 /// A group's out-of-order reads.
@@ -50,7 +50,7 @@ pub struct GroupReads {
 
 /// All watched records, and each group's progress through them.
 #[derive(Clone, Debug, Default)]
-pub struct ReadOrder {
+pub(crate) struct ReadOrder {
     /// By topic: whether it is watched.
     is_watched: Vec<bool>,
     /// By partition.
@@ -122,7 +122,7 @@ impl ReadOrder {
     }
 
     /// Whether reads of a topic are judged.
-    pub fn watches(&self, topic: TopicIndex) -> bool {
+    pub(crate) fn watches(&self, topic: TopicIndex) -> bool {
         self.is_watched.get(topic.index()).copied().unwrap_or(false)
     }
 
@@ -153,7 +153,12 @@ impl ReadOrder {
 
     /// Applies a compaction up to `end_offset`. `kept` has each surviving record's offset and
     /// bytes, in order.
-    pub fn clean(&mut self, partition: PartitionIndex, end_offset: u64, kept: &[(u64, u64)]) {
+    pub(crate) fn clean(
+        &mut self,
+        partition: PartitionIndex,
+        end_offset: u64,
+        kept: &[(u64, u64)],
+    ) {
         if let Some(log) = self.logs.get_mut(partition.index()) {
             let is_kept = |wanted| {
                 kept.binary_search_by_key(&wanted, |&(offset, _)| offset)
@@ -194,13 +199,13 @@ impl ReadOrder {
     }
 
     /// A group's out-of-order reads; `None` if none of its topics is watched.
-    pub fn of_group(&self, group: GroupIndex) -> Option<&GroupReads> {
+    pub(crate) fn of_group(&self, group: GroupIndex) -> Option<&GroupReads> {
         let reader = self.groups.get(group.index())?;
         reader.is_watched.then_some(&reader.reads)
     }
 
     /// Records that groups read out of order, over all of them.
-    pub fn late_reads(&self) -> u64 {
+    pub(crate) fn late_reads(&self) -> u64 {
         self.groups.iter().map(|reader| reader.reads.records).sum()
     }
 }

@@ -12,7 +12,7 @@ use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
 /// The most records tracked in a run. The keys of later ones are unknown.
-pub const RECORDS_NOTED_MAX: u64 = 4_000_000;
+pub(crate) const RECORDS_NOTED_MAX: u64 = 4_000_000;
 /// Records in a sealed chunk, which clones of a run share.
 const CHUNK_RECORDS: usize = 1_024;
 
@@ -22,7 +22,7 @@ pub struct KeyId(u32);
 
 /// The tracked details of one record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Noted {
+pub(crate) struct Noted {
     ordinal: u64,
     /// Its key; none for a record without one.
     pub key: Option<KeyId>,
@@ -34,7 +34,7 @@ pub struct Noted {
 
 /// A record's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NotedValue {
+pub(crate) enum NotedValue {
     /// Null, which deletes the key in a compacted topic.
     Tombstone,
     /// The combined bytes of key and value.
@@ -45,7 +45,7 @@ pub enum NotedValue {
 
 /// Whether a record fitted within [`RECORDS_NOTED_MAX`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Room {
+pub(crate) enum Room {
     /// It was tracked.
     Left,
     /// It was the first record beyond the limit.
@@ -56,7 +56,7 @@ pub enum Room {
 
 /// All tracked records of a run.
 #[derive(Clone, Debug, Default)]
-pub struct RecordBook {
+pub(crate) struct RecordBook {
     keys: Arc<Keys>,
     /// By topic: whether its records are noted.
     is_noted: Vec<bool>,
@@ -94,7 +94,7 @@ impl RecordBook {
     }
 
     /// Adds a slot for one more producer.
-    pub fn add_producer(&mut self) {
+    pub(crate) fn add_producer(&mut self) {
         self.pages.push(Vec::new());
     }
 
@@ -174,7 +174,7 @@ impl RecordBook {
     }
 
     /// The id of these key bytes, if a tracked record has them.
-    pub fn find_key(&self, bytes: &[u8]) -> Option<KeyId> {
+    pub(crate) fn find_key(&self, bytes: &[u8]) -> Option<KeyId> {
         self.keys.ids.get(bytes).copied()
     }
 

@@ -5,7 +5,7 @@ use crate::sim::time::SimTime;
 
 /// The state of the metadata log and of the nodes that replicate it.
 #[derive(Clone, Debug)]
-pub struct QuorumView {
+pub(crate) struct QuorumView {
     /// The active controller, where brokers are controllers.
     pub leader: Option<BrokerIndex>,
     /// The quorum's leader epoch.
@@ -18,9 +18,9 @@ pub struct QuorumView {
 
 /// One node's progress in the metadata log.
 #[derive(Clone, Copy, Debug)]
-pub struct QuorumNode {
+pub(crate) struct QuorumNode {
     /// Its log end offset.
-    pub end_offset: u64,
+    pub(crate) end_offset: u64,
     /// When it last fetched.
-    pub fetched: SimTime,
+    pub(crate) fetched: SimTime,
 }

@@ -13,7 +13,7 @@ use crate::sim::runtime::rng::Stream;
 /// The keys of a load. All producers and threads with the same keys share one table, so that it
 /// stays in the CPU cache.
 #[derive(Clone, Debug)]
-pub struct KeyTable {
+pub(crate) struct KeyTable {
     cells: Vec<Cell>,
     targets: Vec<Target>,
     hashed: Vec<HashedKey>,
@@ -21,7 +21,7 @@ pub struct KeyTable {
     /// The partition count for which `Target::partition` was computed.
     pub partitions: u32,
     /// How keys are hashed.
-    pub hash: KeyHash,
+    pub(crate) hash: KeyHash,
     payload_max: u32,
 }
 
@@ -46,7 +46,7 @@ impl KeyHash {
     }
 
     /// The hash function of a librdkafka partitioner; arbitrary for one that ignores keys.
-    pub const fn of_partitioner(partitioner: RdkafkaPartitioner) -> Self {
+    pub(crate) const fn of_partitioner(partitioner: RdkafkaPartitioner) -> Self {
         use RdkafkaPartitioner as P;
         match partitioner {
             P::Random | P::Consistent | P::ConsistentRandom => Self::Crc32,
@@ -71,9 +71,9 @@ impl KeyHash {
 
 /// A key as its client hashes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct HashedKey {
+pub(crate) struct HashedKey {
     /// The hash.
-    pub hash: u32,
+    pub(crate) hash: u32,
     /// Length in bytes.
     pub length: u32,
 }
@@ -88,7 +88,7 @@ struct Cell {
 
 /// A key's partition and record size. Every record looks it up, so it is kept small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Target {
+pub(crate) struct Target {
     /// The key's hash, modulo the partitions of the table.
     pub partition: u32,
     /// The size of key and value; valid only for loads with a fixed value size.
@@ -103,7 +103,7 @@ enum Cycling {
 
 /// One thread's key generator.
 #[derive(Clone, Debug)]
-pub struct KeySource {
+pub(crate) struct KeySource {
     table: Arc<KeyTable>,
     draws: Stream,
     next: u32,
@@ -158,7 +158,7 @@ impl KeyTable {
 
     /// The hash and length of the key with this index.
     #[inline]
-    pub fn hashed(&self, key: u32) -> Option<HashedKey> {
+    pub(crate) fn hashed(&self, key: u32) -> Option<HashedKey> {
         self.hashed.get(key as usize).copied()
     }
 
@@ -167,7 +167,7 @@ impl KeyTable {
     }
 
     /// The largest payload of all keys.
-    pub fn payload_max(&self) -> u32 {
+    pub(crate) fn payload_max(&self) -> u32 {
         self.payload_max
     }
 }
@@ -198,7 +198,7 @@ impl KeySource {
 
     /// The key that the next draw gives.
     #[inline]
-    pub fn peek(&self) -> u32 {
+    pub(crate) fn peek(&self) -> u32 {
         match self.table.cycles {
             Cycling::InTurn => self.next,
             Cycling::Drawn => self.key_for(self.draws.clone().bits()),
@@ -218,7 +218,7 @@ impl KeySource {
     }
 
     /// Draws from another table with the same keys.
-    pub fn use_table(&mut self, table: &Arc<KeyTable>) {
+    pub(crate) fn use_table(&mut self, table: &Arc<KeyTable>) {
         if !Arc::ptr_eq(&self.table, table) {
             self.table = Arc::clone(table);
         }
@@ -226,14 +226,14 @@ impl KeySource {
 
     /// The next key with its target; the table must not be empty.
     #[inline]
-    pub fn draw_target(&mut self) -> (u32, Target) {
+    pub(crate) fn draw_target(&mut self) -> (u32, Target) {
         let key = self.draw();
         (key, self.table.targets[key as usize])
     }
 
     /// A key that was drawn, as its client hashes it.
     #[inline]
-    pub fn hashed(&self, key: u32) -> HashedKey {
+    pub(crate) fn hashed(&self, key: u32) -> HashedKey {
         self.table.hashed[key as usize]
     }
 }

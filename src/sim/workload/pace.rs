@@ -14,7 +14,7 @@ const MICRO: u64 = 1_000_000;
 
 /// The pace of a load, as it is at present.
 #[derive(Clone, Debug)]
-pub struct Pace {
+pub(crate) struct Pace {
     rate: Rate,
     /// The replaced schedules by which queued records have arrived, each with its end. The oldest
     /// comes first.
@@ -32,7 +32,7 @@ pub struct Pace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
     /// Nanoseconds, with 32 fractional bits; `u64::MAX` nanoseconds when nothing is sent.
-    pub interval: u128,
+    pub(crate) interval: u128,
     /// When the interval changes.
     pub until: SimTime,
 }
@@ -53,13 +53,13 @@ impl Pace {
     }
 
     /// Scales the rate, and returns whether that changes anything.
-    pub fn throttle(&mut self, factor_ppm: u32) -> bool {
+    pub(crate) fn throttle(&mut self, factor_ppm: u32) -> bool {
         let before = std::mem::replace(&mut self.factor_ppm, factor_ppm);
         self.find_steady();
         before != factor_ppm
     }
 
-    pub fn limit_interval(&mut self, interval_min: SimSpan) {
+    pub(crate) fn limit_interval(&mut self, interval_min: SimSpan) {
         self.interval_min = interval_min;
         self.find_steady();
     }
@@ -99,7 +99,7 @@ impl Pace {
     }
 
     /// Millionths of records per second that all threads together try at `now`.
-    pub fn micro_rate(&self, now: SimTime) -> u64 {
+    pub(crate) fn micro_rate(&self, now: SimTime) -> u64 {
         let schedule = self.schedule_at(now);
         let base = schedule.map_or(RATE_MAX * MICRO, |(steps, _)| rate_of(steps, now).0);
         (u128::from(base) * u128::from(self.factor_ppm) / u128::from(MICRO)) as u64

@@ -23,7 +23,7 @@ const TOMBSTONES_MEASURED: usize = 10_000;
 /// The compression curve of a producer's batches for one topic and codec. It is measured on first
 /// use, and shared by all runs of a configuration.
 #[derive(Debug)]
-pub struct KnownCurve {
+pub(crate) struct KnownCurve {
     topic: TopicIndex,
     codec: Codec,
     curve: OnceLock<Option<Arc<Curve>>>,
@@ -49,7 +49,7 @@ impl KnownCurve {
 
 /// The compression curve of a producer's records for a topic. `None` if it sends none there, or the
 /// codec's library runs out of memory.
-pub fn curve(
+pub(crate) fn curve(
     config: &Config,
     producer: ProducerIndex,
     topic: TopicIndex,

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use crate::sim::tracking::records::{Noted, NotedValue, RecordBook};
 
 /// Fetching pauses while this many records wait in the application's inbox.
-pub const INBOX_RECORDS_MAX: usize = 10_000;
+pub(crate) const INBOX_RECORDS_MAX: usize = 10_000;
 
 /// A record that was read and is to be sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replayed {
+pub(crate) struct Replayed {
     /// Its key.
     pub key: Option<Arc<[u8]>>,
     /// Its value.
@@ -33,7 +33,7 @@ impl Replayed {
 
 /// A `replay` load's read position.
 #[derive(Clone, Debug, Default)]
-pub struct ReplayPosition {
+pub(crate) struct ReplayPosition {
     /// By number of the partition: the next offset.
-    pub offsets: Vec<u64>,
+    pub(crate) offsets: Vec<u64>,
 }

@@ -8,21 +8,21 @@ use crate::sim::config::{Config, KeyConfig};
 use crate::sim::ids::TopicIndex;
 
 /// The most keys of one load that are counted; a load with more counts none.
-pub const COUNTED_KEYS_MAX: usize = 65_536;
+pub(crate) const COUNTED_KEYS_MAX: usize = 65_536;
 
 /// A tally's index in [`KeyTallies`].
-pub type TallyId = u32;
+pub(crate) type TallyId = u32;
 
 /// All key tallies of a run.
 #[derive(Clone, Debug, Default)]
-pub struct KeyTallies {
+pub(crate) struct KeyTallies {
     all: Vec<KeyTally>,
     by_topic: SortedMap<TopicIndex, Vec<TallyId>>,
 }
 
 /// How often each of some keys was sent to one topic.
 #[derive(Clone, Debug)]
-pub struct KeyTally {
+pub(crate) struct KeyTally {
     /// The destination topic.
     pub topic: TopicIndex,
     /// The keys that are counted.
@@ -65,7 +65,7 @@ impl KeyTallies {
 
     /// A tally's record counts by key, for updating.
     #[inline]
-    pub fn records_mut(&mut self, id: TallyId) -> &mut [u64] {
+    pub(crate) fn records_mut(&mut self, id: TallyId) -> &mut [u64] {
         &mut self.all[id as usize].records
     }
 
@@ -78,7 +78,7 @@ impl KeyTallies {
     }
 
     /// The tallies of a topic.
-    pub fn of_topic(&self, topic: TopicIndex) -> impl Iterator<Item = &KeyTally> {
+    pub(crate) fn of_topic(&self, topic: TopicIndex) -> impl Iterator<Item = &KeyTally> {
         let ids = self.by_topic.get(&topic).into_iter().flatten();
         ids.map(|&id| &self.all[id as usize])
     }
@@ -86,7 +86,7 @@ impl KeyTallies {
 
 impl KeyTally {
     /// The indices of up to `most` keys that were sent most often, hottest first.
-    pub fn hottest(&self, most: usize) -> Vec<usize> {
+    pub(crate) fn hottest(&self, most: usize) -> Vec<usize> {
         let hottest_first = |&key: &usize| (std::cmp::Reverse(self.records[key]), key);
         // Once `most` keys have `floor` records or more, a later key must have more than that.
         let mut order = Vec::new();

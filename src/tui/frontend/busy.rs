@@ -12,10 +12,10 @@ use crossterm::style::{Attribute, Print, SetAttribute};
 use crossterm::{cursor, execute, terminal};
 use tokio::time::Instant;
 
+use crate::os::interrupt::ENDING_FLAG;
 use crate::os::interrupt::{self, Interrupted, Status, Supervision};
 use crate::os::print_error;
 use crate::sim::time::SimTime;
-use crate::tui::frontend::input::signals::ENDING_FLAG;
 use crate::tui::frontend::input::{FRAME, Input, translate};
 
 /// Work that ends sooner shows nothing, and leaves the keyboard alone.

@@ -60,7 +60,7 @@ pub fn dashboard(start: Start, launch: Launch<'_>) -> io::Result<Outcome> {
 
 /// Whether a signal has asked the program to end since the last dashboard was opened.
 pub(crate) fn is_ending() -> bool {
-    signals::ENDING_FLAG
+    crate::os::interrupt::ENDING_FLAG
         .get()
         .is_some_and(|flag| flag.load(Ordering::Relaxed))
 }

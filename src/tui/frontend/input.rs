@@ -18,7 +18,7 @@ const ERRORS_MAX: u32 = 16;
 
 /// An event from the terminal, the operating system or the frame timer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Input {
+pub(crate) enum Input {
     /// A key was pressed.
     Key(KeyEvent),
     /// A button or the wheel of the mouse.
@@ -43,7 +43,7 @@ pub enum Input {
 
 /// The terminal's event stream and the signal handlers.
 #[derive(Debug)]
-pub struct Inputs {
+pub(crate) struct Inputs {
     events: EventStream,
     signals: Signals,
     errors: u32,

@@ -112,16 +112,16 @@ impl Start {
 #[derive(Debug)]
 pub struct Outcome {
     /// The reason for the exit.
-    pub exit: Exit,
+    pub(crate) exit: Exit,
     /// The run that was open at the exit, if any.
     pub run: Option<Box<Run>>,
     /// The run's last frame, if the settings ask to leave it in the terminal.
-    pub last_frame: Option<Buffer>,
+    pub(crate) last_frame: Option<Buffer>,
 }
 
 /// The reason that a front end exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exit {
+pub(crate) enum Exit {
     /// The user quit.
     Quit,
     /// The signal with this number ended it.

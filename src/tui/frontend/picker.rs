@@ -75,7 +75,7 @@ pub struct Picker {
     /// The colours and glyphs to draw with.
     pub theme: Theme,
     /// All scenarios, by category and name.
-    pub entries: Vec<Entry>,
+    pub(crate) entries: Vec<Entry>,
     /// The search text that filters the list.
     pub filter: LineEdit,
     /// The error from loading the last chosen scenario.
@@ -113,7 +113,7 @@ impl Picker {
     }
 
     /// A picker of these scenarios.
-    pub fn over(entries: Vec<Entry>, theme: Theme) -> Self {
+    pub(crate) fn over(entries: Vec<Entry>, theme: Theme) -> Self {
         let mut picker = Self {
             theme,
             entries,

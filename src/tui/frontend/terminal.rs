@@ -27,7 +27,7 @@ const MOUSE_OFF: &str = "\x1b[?1006l\x1b[?1002l\x1b[?1000l";
 
 /// The terminal in full-screen mode. Dropping it restores the terminal.
 #[derive(Debug)]
-pub struct Screen {
+pub(crate) struct Screen {
     /// Never dropped: its `Drop` would print an error to a terminal that hung up, and panic.
     terminal: ManuallyDrop<Terminal<CrosstermBackend<Stdout>>>,
     mouse: Switch,
@@ -64,7 +64,7 @@ impl Screen {
     }
 
     /// Turns mouse reporting on or off.
-    pub fn listen_to_mouse(&mut self, mouse: Switch) -> io::Result<()> {
+    pub(crate) fn listen_to_mouse(&mut self, mouse: Switch) -> io::Result<()> {
         if std::mem::replace(&mut self.mouse, mouse) == mouse {
             return Ok(());
         }
@@ -84,7 +84,7 @@ impl Screen {
     }
 
     /// The screen's area; empty if its size cannot be queried.
-    pub fn area(&self) -> Rect {
+    pub(crate) fn area(&self) -> Rect {
         self.terminal
             .size()
             .map_or(Rect::ZERO, |size| Rect::new(0, 0, size.width, size.height))
@@ -100,7 +100,7 @@ impl Screen {
 
     /// Restores the terminal, stops the process as Ctrl+Z does, and re-enters full-screen mode when
     /// the process is continued.
-    pub fn suspend(&mut self) -> io::Result<()> {
+    pub(crate) fn suspend(&mut self) -> io::Result<()> {
         restore();
         #[cfg(unix)]
         signal_hook::low_level::emulate_default_handler(signal_hook::consts::SIGTSTP)?;
@@ -108,7 +108,7 @@ impl Screen {
     }
 
     /// Re-enters full-screen mode after the process was stopped.
-    pub fn retake(&mut self) -> io::Result<()> {
+    pub(crate) fn retake(&mut self) -> io::Result<()> {
         // crossterm skips enabling raw mode while it believes that raw mode is on.
         disable_raw_mode()?;
         take()?;

@@ -11,7 +11,7 @@ pub use table::BINDINGS;
 
 /// The part of the UI that receives a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Context {
+pub(crate) enum Context {
     /// Every context.
     Everywhere,
     /// The dashboard, with no overlay open.
@@ -53,7 +53,7 @@ impl Context {
 
 /// The condition under which a binding is active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum When {
+pub(crate) enum When {
     /// Always.
     Always,
     /// While the run is playing.
@@ -132,7 +132,7 @@ pub struct Binding {
 
 /// The key table, with the user's rebindings.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Keymap {
+pub(crate) struct Keymap {
     rebound: Vec<(Msg, Vec<Key>)>,
 }
 

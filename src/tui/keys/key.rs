@@ -37,7 +37,7 @@ const MODIFIERS: [(&str, KeyModifiers); 3] = [
 
 /// One key of a binding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Key {
+pub(crate) struct Key {
     /// The key.
     pub code: KeyCode,
     /// With Ctrl, Alt, or neither. Only Left and Right have Shift, which is otherwise part of a

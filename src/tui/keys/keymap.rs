@@ -112,7 +112,6 @@ impl Msg {
             Self::Controls => {
                 model.lesson().is_none() && !model.is_on_call() && model.panes.producers > 0
             }
-            Self::Menu => !model.is_on_call(),
             Self::Undo => {
                 model.what_if.is_some() || (model.has_direct_controls() && model.is_plain_run())
             }
@@ -136,7 +135,7 @@ impl Msg {
             Self::ScrollLeft | Self::ScrollRight => model.sheet.left_max > 0,
             Self::NextLog | Self::PreviousLog => model.is_reading_logs(),
             // These stay bound in operator mode, so that they can explain their refusal.
-            Self::Fork | Self::Save => !model.is_on_call(),
+            Self::Menu | Self::Fork | Self::Save => !model.is_on_call(),
             _ => true,
         }
     }
@@ -309,7 +308,7 @@ mod tests {
 
     #[test]
     fn escape_never_quits() {
-        for binding in BINDINGS.iter() {
+        for binding in BINDINGS {
             let is_escape = binding.keys.iter().any(|key| key.code == KeyCode::Esc);
             assert!(!is_escape || binding.msg != Msg::Quit);
         }

@@ -4,7 +4,7 @@ use tui_input::{Input, InputRequest};
 
 /// One change to a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Edit {
+pub(crate) enum Edit {
     /// Insert a character at the cursor.
     Insert(char),
     /// Remove the character before the cursor.
@@ -28,7 +28,7 @@ pub enum Edit {
 }
 
 /// The maximum length of a line, in characters.
-pub const LINE_CHARS_MAX: usize = 2_000;
+pub(crate) const LINE_CHARS_MAX: usize = 2_000;
 
 /// A line with a cursor.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +55,7 @@ impl LineEdit {
     }
 
     /// Whether `text` contains every word of this line, ignoring case.
-    pub fn is_found_in(&self, text: &str) -> bool {
+    pub(crate) fn is_found_in(&self, text: &str) -> bool {
         let words = self.text().to_lowercase();
         let text = text.to_lowercase();
         words.split_whitespace().all(|word| text.contains(word))
@@ -67,7 +67,7 @@ impl LineEdit {
     }
 
     /// The text before the cursor.
-    pub fn before_cursor(&self) -> String {
+    pub(crate) fn before_cursor(&self) -> String {
         self.input
             .value()
             .chars()
@@ -76,7 +76,7 @@ impl LineEdit {
     }
 
     /// The text after the cursor.
-    pub fn after_cursor(&self) -> String {
+    pub(crate) fn after_cursor(&self) -> String {
         self.input
             .value()
             .chars()
@@ -95,7 +95,7 @@ impl LineEdit {
     }
 
     /// Replaces the text before the cursor.
-    pub fn set_before_cursor(&mut self, text: &str) {
+    pub(crate) fn set_before_cursor(&mut self, text: &str) {
         let after = self.after_cursor();
         self.set(text);
         self.input = Input::new(self.text() + &after).with_cursor(self.input.cursor());
@@ -107,7 +107,7 @@ impl LineEdit {
     }
 
     /// Applies one edit and returns whether the text changed.
-    pub fn apply(&mut self, edit: Edit) -> bool {
+    pub(crate) fn apply(&mut self, edit: Edit) -> bool {
         let before = self.input.value().len();
         match edit {
             Edit::Insert(c) => self.insert(c),

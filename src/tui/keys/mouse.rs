@@ -61,7 +61,7 @@ impl Grip {
 }
 
 /// The scroll message for a wheel event.
-pub fn wheel(event: MouseEvent) -> Option<Msg> {
+pub(crate) fn wheel(event: MouseEvent) -> Option<Msg> {
     match event.kind {
         MouseEventKind::ScrollUp => Some(Msg::Scroll(Scroll::Up)),
         MouseEventKind::ScrollDown => Some(Msg::Scroll(Scroll::Down)),

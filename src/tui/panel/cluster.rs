@@ -28,12 +28,12 @@ use crate::tui::style::theme::Theme;
 use brokers::{SORT_KEYS, broker_order, read_broker, usage};
 use links::{Refusal, links_down, producer_order, read_link, refusals};
 
-pub use brokers::BrokerRow;
-pub use links::LinkCell;
+pub(crate) use brokers::BrokerRow;
+pub(crate) use links::LinkCell;
 
 /// The active controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Control {
+pub(crate) enum Control {
     /// A dedicated node that is not a broker.
     Apart,
     /// The broker with this id.
@@ -52,9 +52,9 @@ pub struct Cluster<'a> {
     /// Each producer's name, and its link to each broker.
     pub producers: Vec<(String, Vec<LinkCell>)>,
     /// Latencies of the chosen producer's batches by stage, once there are any.
-    pub latencies: Vec<(Stage, Percentiles)>,
+    pub(crate) latencies: Vec<(Stage, Percentiles)>,
     /// Bytes that producers sent to brokers in other racks; `None` unless both sides have racks.
-    pub cross_rack_bytes: Option<u64>,
+    pub(crate) cross_rack_bytes: Option<u64>,
     /// The active controller.
     pub control: Control,
     /// The indexes of the shown brokers, in display order.

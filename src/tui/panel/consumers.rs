@@ -32,7 +32,7 @@ const LONG_WORK: SimSpan = SimSpan::from_seconds(2);
 
 /// The content of the consumers pane.
 #[derive(Debug)]
-pub struct Consumers<'a> {
+pub(crate) struct Consumers<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The visible lines.

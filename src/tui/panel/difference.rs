@@ -54,7 +54,7 @@ struct ComparedValue {
 
 /// The changes from branch A to branch B.
 #[derive(Debug)]
-pub struct Difference<'a> {
+pub(crate) struct Difference<'a> {
     theme: &'a Theme,
     focus: Branch,
     changes: Vec<Change>,

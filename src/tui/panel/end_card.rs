@@ -87,7 +87,6 @@ fn title<'a>(scene: &Scene<'a>, card: &EndCard, width: u16) -> Title<'a> {
     let name = text::visible(name);
     let name = text::fit(&name, width.saturating_sub(4), theme.glyphs.ellipsis);
     Title {
-        theme,
         name: Span::styled(name.into_owned(), theme.styles.frame.title_focused).into(),
         value: Line::default(),
     }

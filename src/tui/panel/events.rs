@@ -41,7 +41,7 @@ pub struct Events<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// Entries that the filter lets through.
-    pub matching: usize,
+    pub(crate) matching: usize,
     /// The number of events so far, including folded repeats.
     pub seen: u64,
     /// The filter; empty shows everything.

@@ -21,11 +21,11 @@ const OBSERVED_CELLS_MIN: u16 = 16;
 
 /// The content of the expectations pane.
 #[derive(Debug)]
-pub struct Expectations<'a> {
+pub(crate) struct Expectations<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// All expectations: failed ones first, then inconclusive ones, each in the scenario's order.
-    pub judgements: Vec<&'a Judgement>,
+    pub(crate) judgements: Vec<&'a Judgement>,
     /// Those whose observed value must be shown in full.
     explained: Vec<&'a Judgement>,
     first: u16,

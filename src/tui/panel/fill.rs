@@ -42,17 +42,17 @@ pub struct Fill<'a> {
     /// The number of application threads.
     pub threads: usize,
     /// The forecast of when the pool is full.
-    pub outlook: Outlook,
+    pub(crate) outlook: Outlook,
     /// The chart's time range.
-    pub window: TimeWindow,
+    pub(crate) window: TimeWindow,
     /// Marks on the time axis.
-    pub marks: &'a [Mark],
+    pub(crate) marks: &'a [Mark],
     /// Alert thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
     /// Bytes written into batches over the window, two samples per cell.
     pub written: Vec<Option<Sample>>,
     /// The axis maximum of the other branch's chart, so that both share one scale.
-    pub top_beside: f64,
+    pub(crate) top_beside: f64,
     /// All metrics of the client, if the pane is expanded.
     pub metrics: Option<Metrics<'a>>,
     first: u16,
@@ -86,7 +86,7 @@ pub(super) trait BufferPanel: Panel {
 
 /// The forecast for the buffer pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outlook {
+pub(crate) enum Outlook {
     /// Neither filling nor full.
     Steady,
     /// Filling, with two estimates of the time until it is full.
@@ -101,7 +101,7 @@ pub enum Outlook {
 }
 
 /// Formats a value for the chart's vertical axis.
-pub fn axis_label(value: f64) -> String {
+pub(crate) fn axis_label(value: f64) -> String {
     if value == 0.0 {
         "0".to_owned()
     } else {
@@ -245,7 +245,6 @@ impl Fill<'_> {
             window: self.window,
             top: self.top.max(self.top_beside),
             label: axis_label,
-            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };

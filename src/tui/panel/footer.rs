@@ -25,14 +25,14 @@ const ABOVE_MAX: u16 = 6;
 
 /// The footer line, and the errors or completions shown above it.
 #[derive(Debug)]
-pub struct Footer<'a> {
+pub(crate) struct Footer<'a> {
     /// The state of the screen.
     pub model: &'a Model,
 }
 
 impl Footer<'_> {
     /// The terminal's cursor position, while text is being typed.
-    pub fn cursor(&self, area: Rect) -> Option<Position> {
+    pub(crate) fn cursor(&self, area: Rect) -> Option<Position> {
         let (sign, line) = self.typed()?;
         let before = text::width(&sign) + text::width(&text::visible(&line.before_cursor()));
         let offset = scroll_offset(before, area.width);
@@ -239,7 +239,7 @@ fn error_lines(theme: &Theme, error: &Trouble, width: u16) -> Vec<Line<'static>>
 }
 
 /// The key hints of a context, as many as fit into `width`.
-pub fn keys_line(
+pub(crate) fn keys_line(
     theme: &Theme,
     context: Context,
     model: Option<&Model>,

@@ -36,7 +36,7 @@ const TITLE_CELLS_MIN: u16 = 20;
 
 /// The content of the header.
 #[derive(Debug)]
-pub struct Header<'a> {
+pub(crate) struct Header<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The scenario's name.
@@ -44,20 +44,20 @@ pub struct Header<'a> {
     /// The scenario's title, or `rehearsal` while that would reveal the cause.
     pub title: &'a str,
     /// The alert that fires, or else the what-ifs and the focus, in place of the title.
-    pub alarm: Option<Line<'static>>,
+    pub(crate) alarm: Option<Line<'static>>,
     /// What reproduces the run: its seed or its variant.
     origin: String,
     /// The current simulated time.
     pub now: SimTime,
     /// The latest time that the run has reached, before any rewind.
-    pub furthest: SimTime,
+    pub(crate) furthest: SimTime,
     /// The end of the run.
     pub end: SimTime,
     /// The current time and the end, as the clock shows them.
     now_label: String,
     end_label: String,
     /// Marks on the timeline.
-    pub marks: &'a [Mark],
+    pub(crate) marks: &'a [Mark],
     /// The play state, such as `running` or `paused`.
     pub state: Line<'static>,
     /// The requested and the achieved speed.

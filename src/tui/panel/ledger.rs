@@ -30,7 +30,7 @@ pub struct Ledger<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The account of all producers.
-    pub total: Account,
+    pub(crate) total: Account,
     /// Records that the applications wanted to send, and have not.
     unsent: u64,
     /// Accounts by producer, if the pane is expanded or has the height to compare them.

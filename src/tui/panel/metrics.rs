@@ -28,7 +28,7 @@ const SORT_KEYS: [SortKey<(String, Option<f64>, MetricUnit)>; 1] = [("value", |(
 
 /// The current metrics of one producer.
 #[derive(Debug)]
-pub struct Metrics<'a> {
+pub(crate) struct Metrics<'a> {
     theme: &'a Theme,
     rows: Vec<(String, Option<f64>, MetricUnit)>,
 }
@@ -72,7 +72,7 @@ impl<'a> Metrics<'a> {
     }
 
     /// The table's sortable columns.
-    pub fn listing() -> Listing {
+    pub(crate) fn listing() -> Listing {
         Listing::table(&SORT_KEYS)
     }
 

@@ -69,20 +69,20 @@ pub struct Row {
     /// Bytes appended per second, if sampled.
     pub bytes: Option<f64>,
     /// Batches in all accumulators.
-    pub queued_batches: u32,
+    pub(crate) queued_batches: u32,
     /// Bytes in those batches.
     pub queued_bytes: u64,
     /// Records appended so far.
-    pub records_total: u64,
+    pub(crate) records_total: u64,
     /// Next offset to be written.
-    pub end_offset: u64,
+    pub(crate) end_offset: u64,
     /// First offset that consumers may not read yet.
     pub high_watermark: u64,
     /// The largest lag of any consumer group, in records; `None` if no group reads it.
     pub lag: Option<u64>,
     /// Records per second over the chart window, one value per cell; empty if there is no room to
     /// show it.
-    pub history: Vec<Option<f64>>,
+    pub(crate) history: Vec<Option<f64>>,
 }
 
 /// The content of the per-partition load pane.
@@ -92,12 +92,10 @@ pub struct Partitions<'a> {
     pub theme: &'a Theme,
     /// The partitions in order. In a fleet, only visible rows have a name and a leader id.
     pub rows: Vec<Row>,
-    /// Always 0: every partition has a row.
-    pub unread: usize,
     /// The note of the worst visible partition, with its name.
     pub cause: Option<String>,
     /// The spread of the most skewed topic, once it has enough records to judge.
-    pub spread: Option<Spread>,
+    pub(crate) spread: Option<Spread>,
     /// The topic and the time that `spread` covers, as a phrase.
     scope: String,
     /// Whether that topic has a hot partition.
@@ -175,7 +173,7 @@ impl Partitions<'_> {
     }
 
     /// The rows that fit into `height` lines, after the heading and the lines below.
-    pub fn visible(&self, height: u16) -> u16 {
+    pub(crate) fn visible(&self, height: u16) -> u16 {
         height.saturating_sub(1 + self.footer.len() as u16)
     }
 }

@@ -20,7 +20,7 @@ const ALERTS_LISTED_MAX: usize = 6;
 
 /// A checklist that scrolls: the playbook of a rehearsal, or a runbook.
 #[derive(Debug)]
-pub struct Playbook {
+pub(crate) struct Playbook {
     pub(super) lines: Vec<Line<'static>>,
     pub(super) value: Line<'static>,
     pub(super) first: usize,
@@ -213,7 +213,7 @@ fn goals(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
 }
 
 /// The firing alert to show in the header, preferring one that is not acknowledged.
-pub fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
+pub(crate) fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
     let rehearsal = scene.session.rehearsal()?;
     let styles = scene.theme().styles;
     let is_acknowledged = |name: &str, since| {

@@ -37,7 +37,7 @@ const LABEL_CELLS: u16 = 6;
 
 /// The content of the librdkafka queue pane.
 #[derive(Debug)]
-pub struct Queue<'a> {
+pub(crate) struct Queue<'a> {
     theme: &'a Theme,
     view: QueueView,
     window: TimeWindow,
@@ -300,7 +300,6 @@ impl BufferPanel for Queue<'_> {
             window: self.window,
             top: self.top,
             label: number::short,
-            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };

@@ -27,7 +27,7 @@ use crate::tui::widget::timeline::Mark;
 
 /// The content of the librdkafka back-pressure pane.
 #[derive(Debug)]
-pub struct Room<'a> {
+pub(crate) struct Room<'a> {
     theme: &'a Theme,
     queue: QueueView,
     /// The share of thread time spent waiting for queue space, over the last second.
@@ -188,7 +188,6 @@ impl Panel for Room<'_> {
             window: self.window,
             top: 1.0,
             label: axis_label,
-            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };

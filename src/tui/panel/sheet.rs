@@ -15,7 +15,7 @@ use crate::tui::style::theme::Theme;
 use crate::tui::style::{clock, text};
 
 /// The briefing: the situation, the objective, the time limit and the main keys.
-pub fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
+pub(crate) fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
     if scene.session.maintenance().is_some() {
         return paragraphs(theme, &maintenance_briefing(scene), width);
@@ -117,7 +117,7 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
 }
 
 /// Escapes text and wraps it to `width`, keeping its line breaks.
-pub fn paragraphs(theme: &Theme, text: &str, width: u16) -> Vec<Line<'static>> {
+pub(crate) fn paragraphs(theme: &Theme, text: &str, width: u16) -> Vec<Line<'static>> {
     let lines = text.lines();
     let lines = lines.flat_map(|line| wrapped(line, width, theme.styles.text.plain));
     lines.collect()

@@ -138,6 +138,10 @@ const FLOW: Reader = LanesIf(has_buffer_lanes, buffer::fill, |scene, area| {
         read_buffer(scene, area)
     }))
 });
+#[expect(
+    clippy::redundant_closure_for_method_calls,
+    reason = "the method is not generic over the scene's lifetime"
+)]
 const BUFFER: Reader = LanesIf(
     |it| it.is_real_producer(),
     buffer::fill,

@@ -43,29 +43,29 @@ pub struct Wait<'a> {
     /// The reported ratio, if the client has one.
     pub metric: Option<f64>,
     /// The mean share of the last second that a thread was blocked, if it is known.
-    pub truth: Option<f64>,
+    pub(crate) truth: Option<f64>,
     /// The metric's sample windows as text: `2 × 30 s`.
-    pub metric_window: String,
+    pub(crate) metric_window: String,
     /// Threads that wait for memory, the longest first: since when, and for how many bytes.
-    pub waits: Vec<MemoryWait>,
+    pub(crate) waits: Vec<MemoryWait>,
     /// `max.block.ms`.
-    pub max_block: SimSpan,
+    pub(crate) max_block: SimSpan,
     /// The accepted and the attempted records per second.
-    pub rates: Option<[f64; 2]>,
+    pub(crate) rates: Option<[f64; 2]>,
     /// The current simulated time.
     pub now: SimTime,
     /// The chart's time range.
-    pub window: TimeWindow,
+    pub(crate) window: TimeWindow,
     /// Marks on the time axis.
-    pub marks: &'a [Mark],
+    pub(crate) marks: &'a [Mark],
     /// Thresholds, drawn as horizontal lines.
     thresholds: Vec<f64>,
     /// The reported ratio over the window, two samples per cell.
-    pub metric_history: Vec<Option<Sample>>,
+    pub(crate) metric_history: Vec<Option<Sample>>,
     /// That share over the window, two samples per cell.
-    pub truth_history: Vec<Option<Sample>>,
+    pub(crate) truth_history: Vec<Option<Sample>>,
     /// The least maximum of the axis, which holds every value so far in both branches.
-    pub top_beside: f64,
+    pub(crate) top_beside: f64,
     /// Each application thread's state, if the pane is expanded.
     pub threads: Vec<Line<'static>>,
     first: u16,
@@ -81,7 +81,7 @@ pub struct Wait<'a> {
 
 /// A thread in `BufferPool.allocate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MemoryWait {
+pub(crate) struct MemoryWait {
     /// The start of the wait.
     pub since: SimTime,
     /// The bytes requested.
@@ -89,7 +89,7 @@ pub struct MemoryWait {
 }
 
 /// Formats a value for the chart's vertical axis.
-pub fn axis_label(value: f64) -> String {
+pub(crate) fn axis_label(value: f64) -> String {
     match value {
         ..10.0 => number::ratio(value),
         10.0..100.0 => format!("{value:.1}"),
@@ -98,7 +98,7 @@ pub fn axis_label(value: f64) -> String {
 }
 
 /// The top of the chart's vertical axis for these values.
-pub fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
+pub(crate) fn axis_top(histories: [&[Option<Sample>]; 2]) -> f64 {
     top_for(histories.map(peak).into_iter().fold(0.0, f64::max))
 }
 
@@ -278,7 +278,6 @@ impl Panel for Wait<'_> {
             window: self.window,
             top: axis_top([&self.metric_history, &sums]).max(self.top_beside),
             label: axis_label,
-            layers: &[],
             thresholds: &self.thresholds,
             marks: self.marks,
         };

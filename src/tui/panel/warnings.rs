@@ -21,9 +21,9 @@ pub struct Warnings<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The number of active warnings.
-    pub active: usize,
+    pub(crate) active: usize,
     /// The number of cleared warnings.
-    pub past: usize,
+    pub(crate) past: usize,
     is_hidden: bool,
     /// The visible lines.
     lines: Vec<Line<'static>>,

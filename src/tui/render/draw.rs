@@ -31,7 +31,7 @@ use crate::tui::widget::frame::{Grid, inside};
 use overlay::Overlay;
 
 /// A session, and its other branch if the run is forked.
-pub type Branches<'a> = (&'a Session, Option<&'a Session>);
+pub(crate) type Branches<'a> = (&'a Session, Option<&'a Session>);
 
 /// Draws one frame into the whole of `buffer`, and returns the cursor position if it is visible.
 pub fn draw(buffer: &mut Buffer, model: &Model, branches: Branches<'_>) -> Option<Position> {

@@ -26,19 +26,19 @@ const TUNER_LINES: u16 = 2;
 #[derive(Debug)]
 pub struct Plan {
     /// Header, body and footer; its slots are those of the branch in focus.
-    pub dashboard: Dashboard,
+    pub(crate) dashboard: Dashboard,
     /// The slots of the other run, where both are shown.
     pub beside: Vec<Slot>,
     /// A line above each branch, A's first, where both are shown.
-    pub captions: Option<[Rect; 2]>,
+    pub(crate) captions: Option<[Rect; 2]>,
     /// The comparison of two branches, or of a what-if with the previous run; otherwise empty.
-    pub difference: Rect,
+    pub(crate) difference: Rect,
     /// Captions and the big clock, or the end card; empty where there are none.
-    pub band: Rect,
+    pub(crate) band: Rect,
     /// The task and keys of a lesson; otherwise empty.
-    pub lesson: Rect,
+    pub(crate) lesson: Rect,
     /// The outline of the console, whose top line is the panes' bottom line; empty if it is hidden.
-    pub console: Rect,
+    pub(crate) console: Rect,
 }
 
 impl Plan {
@@ -118,7 +118,7 @@ impl Plan {
     }
 
     /// The slot of the focused pane.
-    pub fn focused(&self, model: &Model) -> Option<&Slot> {
+    pub(crate) fn focused(&self, model: &Model) -> Option<&Slot> {
         self.dashboard
             .slots
             .iter()

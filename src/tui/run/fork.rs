@@ -50,7 +50,7 @@ pub fn split(run: &mut Run) -> Msg {
 }
 
 /// Puts the other branch into focus.
-pub fn flip(run: &mut Run) -> Msg {
+pub(crate) fn flip(run: &mut Run) -> Msg {
     let (Some(other), Some(focus)) = (&mut run.other, run.model.fork) else {
         return failed("the run is not forked", "`F` forks the run here");
     };
@@ -60,7 +60,7 @@ pub fn flip(run: &mut Run) -> Msg {
 }
 
 /// Discards one branch, and continues with the other.
-pub fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
+pub(crate) fn drop_branch(run: &mut Run, branch: Branch) -> Msg {
     end_what_if(run);
     let (Some(other), Some(focus)) = (run.other.take(), run.model.fork) else {
         return failed("the run is not forked", "`F` forks the run here");

@@ -6,7 +6,7 @@ use crate::insight::observation::overview::board::Table;
 use crate::sim::time::SimSpan;
 use crate::tui::state::zoom::TimeWindow;
 
-impl<'a> Scene<'a> {
+impl Scene<'_> {
     /// The board's row of the selected producer.
     pub(crate) fn producer_row(&self) -> Option<usize> {
         let last = self.session.board()?.len(Table::Fill).checked_sub(1)?;

@@ -4,7 +4,7 @@
 use crate::compact::Sort;
 
 /// A sortable column: its heading, and a function that gives a row's value.
-pub type SortKey<Row> = (&'static str, fn(&Row) -> f64);
+pub(crate) type SortKey<Row> = (&'static str, fn(&Row) -> f64);
 
 /// Whether a pane's content can be filtered and sorted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,16 +34,16 @@ impl Listing {
 
 /// A table's sort order.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Order {
+pub(crate) struct Order {
     /// The index of the sort column; `None` keeps the scenario's order.
     pub column: Option<usize>,
     /// The sort direction.
-    pub direction: Direction,
+    pub(crate) direction: Direction,
 }
 
 /// A sort direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Direction {
+pub(crate) enum Direction {
     /// Largest first: the default, since large values matter most in an incident.
     #[default]
     Falling,
@@ -64,7 +64,7 @@ impl Order {
 
     /// The same column in the opposite direction.
     #[must_use]
-    pub const fn reversed(self) -> Self {
+    pub(crate) const fn reversed(self) -> Self {
         let direction = match self.direction {
             Direction::Falling => Direction::Rising,
             Direction::Rising => Direction::Falling,
@@ -73,7 +73,7 @@ impl Order {
     }
 
     /// The row indexes in this order. The sort is stable, so that equal rows do not flicker.
-    pub fn places<Row>(self, rows: &[Row], keys: &[SortKey<Row>]) -> Vec<usize> {
+    pub(crate) fn places<Row>(self, rows: &[Row], keys: &[SortKey<Row>]) -> Vec<usize> {
         let mut indices: Vec<usize> = (0..rows.len()).collect();
         if let Some((_, key)) = self.column.and_then(|column| keys.get(column)) {
             let values: Vec<f64> = rows.iter().map(key).collect();

@@ -254,20 +254,20 @@ from_parts!(
 
 /// The result of advancing the simulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Advanced {
+pub(crate) struct Advanced {
     /// The simulated time before.
     pub from: SimTime,
     /// The simulated time after.
     pub to: SimTime,
     /// The real time that the frame covered; zero for a step or a seek.
-    pub elapsed: Duration,
+    pub(crate) elapsed: Duration,
     /// Whether the run is over.
     pub life: Life,
 }
 
 /// The start of a seek.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sought {
+pub(crate) struct Sought {
     /// The progress made before the first frame.
     pub way: Advanced,
     /// The destination.
@@ -278,7 +278,7 @@ pub struct Sought {
 
 /// The state of the run after its branches changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Branched {
+pub(crate) struct Branched {
     /// The focused branch; `None` if the run is not forked.
     pub focus: Option<Branch>,
     /// Whether the focused branch is over.

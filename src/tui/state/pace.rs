@@ -33,7 +33,7 @@ impl Speed {
 
     /// The next slower speed.
     #[must_use]
-    pub fn slower(self) -> Self {
+    pub(crate) fn slower(self) -> Self {
         match self {
             Self::Max => Self::Power(FASTEST),
             Self::Power(power) => Self::Power((power - 1).max(SLOWEST)),
@@ -42,7 +42,7 @@ impl Speed {
 
     /// The next faster speed.
     #[must_use]
-    pub fn faster(self) -> Self {
+    pub(crate) fn faster(self) -> Self {
         match self {
             Self::Power(power) if power < FASTEST => Self::Power(power + 1),
             Self::Power(_) | Self::Max => Self::Max,
@@ -50,7 +50,7 @@ impl Speed {
     }
 
     /// The speed nearest to `factor`; [`Self::Max`] if that is well above the fastest.
-    pub fn nearest(factor: f64) -> Self {
+    pub(crate) fn nearest(factor: f64) -> Self {
         let mut best = Self::Power(SLOWEST);
         for power in SLOWEST..=FASTEST {
             let here = Self::Power(power);
@@ -66,7 +66,7 @@ impl Speed {
     }
 
     /// Simulated seconds in a real one; without bound at [`Self::Max`].
-    pub fn factor(self) -> f64 {
+    pub(crate) fn factor(self) -> f64 {
         match self {
             Self::Power(power) if power < 0 => 1.0 / f64::from(1_u32 << -power),
             Self::Power(power) => f64::from(1_u32 << power),
@@ -134,7 +134,7 @@ impl Pace {
     }
 
     /// The simulated time to reach in a frame that begins at `now` and covers `elapsed` real time.
-    pub fn target(&self, now: SimTime, elapsed: Duration) -> SimTime {
+    pub(crate) fn target(&self, now: SimTime, elapsed: Duration) -> SimTime {
         match self.motion {
             Motion::Paused => now,
             Motion::Seeking(to) => to.max(now),
@@ -156,7 +156,7 @@ impl Pace {
     }
 
     /// Simulated seconds in a real one, measured over the last second.
-    pub fn reached(&self) -> Option<f64> {
+    pub(crate) fn reached(&self) -> Option<f64> {
         let real: Duration = self.frames.iter().map(|(real, _)| *real).sum();
         let gained: u64 = self
             .frames

@@ -53,7 +53,7 @@ impl Pane {
     }
 
     /// A slice of only this pane, for a slot that is not shared.
-    pub fn alone(self) -> &'static [Self] {
+    pub(crate) fn alone(self) -> &'static [Self] {
         &Self::ALL[self.index()..=self.index()]
     }
 
@@ -73,7 +73,7 @@ impl Pane {
     }
 
     /// Whether the pane shows a single, selectable producer.
-    pub const fn is_of_one_producer(self) -> bool {
+    pub(crate) const fn is_of_one_producer(self) -> bool {
         matches!(self, Self::Fill | Self::Wait)
     }
 }

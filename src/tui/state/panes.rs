@@ -237,7 +237,7 @@ impl Panes {
     }
 
     /// Sorts the focused pane by its next column.
-    pub(super) fn sort(&mut self) {
+    pub(super) fn cycle_order(&mut self) {
         let columns = self.listing.columns().len();
         let pane = self.focused_mut();
         pane.order = pane.order.next(columns);
@@ -287,12 +287,12 @@ impl Panes {
     }
 
     /// A pane's scroll offset, clamped to `extent`.
-    pub fn scroll_of(&self, pane: Pane, extent: Extent) -> u16 {
+    pub(crate) fn scroll_of(&self, pane: Pane, extent: Extent) -> u16 {
         self[pane].scroll.min(extent.scroll_max())
     }
 
     /// Whether this pane has the focus.
-    pub fn is_focused(&self, pane: Pane) -> bool {
+    pub(crate) fn is_focused(&self, pane: Pane) -> bool {
         self.focus == pane
     }
 

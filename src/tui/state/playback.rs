@@ -46,7 +46,7 @@ pub struct Seek {
     /// The simulated time at which the frame-by-frame part began.
     pub from: SimTime,
     /// The real time spent so far.
-    pub spent: Duration,
+    pub(crate) spent: Duration,
     /// The notice to show on arrival.
     pub words: String,
 }

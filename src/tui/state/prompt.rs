@@ -15,7 +15,7 @@ pub struct Prompt {
     /// The error of the last submitted line.
     pub trouble: Option<Trouble>,
     /// The completions currently listed, if any.
-    pub offer: Option<Offer>,
+    pub(crate) offer: Option<Offer>,
     /// The finished lines of an input that has several.
     earlier: Vec<String>,
     history: Vec<String>,
@@ -29,11 +29,11 @@ pub struct Prompt {
 
 /// The listed completions of the word before the cursor.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Offer {
+pub(crate) struct Offer {
     /// The candidates.
     pub words: Vec<String>,
     /// The index of the candidate that is now in the line.
-    pub chosen: Option<usize>,
+    pub(crate) chosen: Option<usize>,
     /// The text before the word.
     before: String,
 }
@@ -48,7 +48,7 @@ impl Prompt {
     }
 
     /// Applies one change to the line.
-    pub fn edit(&mut self, edit: Edit) {
+    pub(crate) fn edit(&mut self, edit: Edit) {
         self.line.apply(edit);
         self.offer = None;
         self.trouble = None;
@@ -152,7 +152,7 @@ impl Prompt {
     }
 
     /// Recalls the previous history entry.
-    pub fn older(&mut self) {
+    pub(crate) fn older(&mut self) {
         if self.back < self.history.len() {
             if self.back == 0 {
                 self.draft = self.whole();
@@ -163,7 +163,7 @@ impl Prompt {
     }
 
     /// Recalls the next history entry.
-    pub fn newer(&mut self) {
+    pub(crate) fn newer(&mut self) {
         if self.back > 0 {
             self.back -= 1;
             self.show_history();
@@ -187,7 +187,7 @@ impl Prompt {
     }
 
     /// Inserts the next listed completion. Returns `false` if none are listed.
-    pub fn next_offer(&mut self) -> bool {
+    pub(crate) fn next_offer(&mut self) -> bool {
         let Some(offer) = &mut self.offer else {
             return false;
         };

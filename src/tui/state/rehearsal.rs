@@ -17,7 +17,7 @@ pub struct RehearsalState {
 
 /// The phase of a rehearsal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Rehearsing {
+pub(crate) enum Rehearsing {
     /// The run is not a rehearsal.
     #[default]
     Not,

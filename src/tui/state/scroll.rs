@@ -2,7 +2,7 @@
 
 /// How far a key scrolls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scroll {
+pub(crate) enum Scroll {
     /// One line up.
     Up,
     /// One line down.
@@ -19,7 +19,7 @@ pub struct Extent {
     /// The total number of lines.
     pub lines: u16,
     /// The number of lines that fit.
-    pub visible: u16,
+    pub(crate) visible: u16,
 }
 
 impl Extent {

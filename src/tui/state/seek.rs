@@ -18,7 +18,7 @@ use crate::tui::widget::timeline::{Mark, MarkKind};
 
 /// The destination of a seek.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Target {
+pub(crate) enum Target {
     /// An absolute or relative time, as `goto` accepts it.
     Moment(Moment),
     /// The last mark before now.
@@ -107,7 +107,7 @@ pub fn moment(session: &Session, target: Target, marks: &[Mark]) -> Result<SimTi
 }
 
 /// Moves the session towards `to`. With a short wait it may stop early.
-pub fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble> {
+pub(crate) fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), Trouble> {
     session.prepare_for_steps_back(to);
     if !session.approach(to) {
         return Err(Trouble::new(

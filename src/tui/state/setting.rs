@@ -11,7 +11,7 @@ pub(crate) const AUTO: &str = "auto";
 
 /// On or off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Switch {
+pub(crate) enum Switch {
     /// Off.
     Off,
     /// On.
@@ -54,7 +54,7 @@ impl Setting {
     }
 
     /// The setting's one-line description.
-    pub fn help(self) -> String {
+    pub(crate) fn help(self) -> String {
         let help = self
             .to_possible_value()
             .and_then(|value| value.get_help().map(ToString::to_string));
@@ -75,7 +75,7 @@ pub fn words<T: ValueEnum>() -> Vec<String> {
 }
 
 /// Parses the name of a value.
-pub fn meant<T: ValueEnum>(word: &str) -> Option<T> {
+pub(crate) fn meant<T: ValueEnum>(word: &str) -> Option<T> {
     T::from_str(word, false).ok()
 }
 

@@ -12,7 +12,8 @@ use crate::tui::state::setting::AUTO;
 use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
 
 pub(crate) use crate::tui::state::setting::cycle;
-pub use crate::tui::state::setting::{Setting, Switch, meant, word, words};
+pub use crate::tui::state::setting::{Setting, word};
+pub(crate) use crate::tui::state::setting::{Switch, meant, words};
 
 /// The user's dashboard preferences.
 #[derive(Clone, Debug, PartialEq)]
@@ -20,21 +21,21 @@ pub struct Settings {
     /// Colour theme.
     pub theme: ThemeName,
     /// The colour depth; `None` uses the terminal's.
-    pub colors: Option<Colors>,
+    pub(crate) colors: Option<Colors>,
     /// The character set; `None` follows the locale.
-    pub charset: Option<Charset>,
+    pub(crate) charset: Option<Charset>,
     /// Chart drawing style.
     pub marker: Marker,
     /// Pane layout.
     pub preset: Preset,
     /// Whether mouse input is enabled.
-    pub mouse: Switch,
+    pub(crate) mouse: Switch,
     /// Captions, a big clock, a pause at each mark.
-    pub presenter: Switch,
+    pub(crate) presenter: Switch,
     /// Whether the last frame stays in the terminal.
-    pub leave_last_frame: Switch,
+    pub(crate) leave_last_frame: Switch,
     /// The key bindings.
-    pub keymap: Keymap,
+    pub(crate) keymap: Keymap,
     /// The panes of each preset.
     pub layouts: Layouts,
     /// Overrides of the theme's styles, by name.
@@ -128,7 +129,7 @@ impl Settings {
     }
 
     /// Moves a setting through its values by `steps`, wrapping around.
-    pub fn turn(&mut self, setting: Setting, steps: isize) {
+    pub(crate) fn turn(&mut self, setting: Setting, steps: isize) {
         if let Some(value) = cycle(&setting.values(), &self.get(setting), steps) {
             self.set(setting, value);
         }

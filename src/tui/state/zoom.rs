@@ -7,8 +7,6 @@ use crate::sim::time::{NANOS_PER_SECOND, SimSpan, SimTime};
 const SPANS_SECONDS: [u64; 15] = [
     86_400, 43_200, 21_600, 7_200, 3_600, 1_800, 900, 600, 300, 120, 60, 30, 10, 5, 2,
 ];
-/// A run up to this long is shown whole at first, a longer one by its last part.
-const WHOLE_SECONDS_MAX: u64 = 600;
 
 /// How much of the run charts show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,18 +18,9 @@ pub enum Zoom {
 }
 
 impl Zoom {
-    /// The whole run, or the last ten minutes of a longer one.
-    pub fn fitting(run: SimSpan) -> Self {
-        if run <= SimSpan::from_seconds(WHOLE_SECONDS_MAX) {
-            Self::Whole
-        } else {
-            Self::Last(SimSpan::from_seconds(WHOLE_SECONDS_MAX))
-        }
-    }
-
     /// A shorter axis.
     #[must_use]
-    pub fn closer(self, run: SimSpan) -> Self {
+    pub(crate) fn closer(self, run: SimSpan) -> Self {
         let now = self.span(run);
         let mut shorter = SPANS_SECONDS
             .iter()
@@ -41,7 +30,7 @@ impl Zoom {
 
     /// A longer axis.
     #[must_use]
-    pub fn wider(self, run: SimSpan) -> Self {
+    pub(crate) fn wider(self, run: SimSpan) -> Self {
         let now = self.span(run);
         let longer = SPANS_SECONDS
             .iter()
@@ -114,13 +103,13 @@ impl TimeWindow {
     }
 
     /// The time at which a column begins.
-    pub fn start_of(self, column: u16, columns: u16) -> SimTime {
+    pub(crate) fn start_of(self, column: u16, columns: u16) -> SimTime {
         let offset = u128::from(self.span().as_nanos()) * u128::from(column);
         self.from + SimSpan::from_nanos((offset / u128::from(columns.max(1))) as u64)
     }
 
     /// Round times for axis labels, dividing the window into at most `most` intervals.
-    pub fn ticks(self, most: u16) -> Vec<SimTime> {
+    pub(crate) fn ticks(self, most: u16) -> Vec<SimTime> {
         let span = self.span().as_nanos();
         if most == 0 || span == 0 {
             return Vec::new();
@@ -180,7 +169,7 @@ mod tests {
 
     #[test]
     fn zooming_out_again_shows_the_whole_run() {
-        let zoom = Zoom::fitting(RUN).closer(RUN).closer(RUN);
+        let zoom = Zoom::Whole.closer(RUN).closer(RUN);
         assert_eq!(zoom, Zoom::Last(SimSpan::from_seconds(60)));
         assert_eq!(zoom.wider(RUN).wider(RUN).wider(RUN), Zoom::Whole);
     }

@@ -5,91 +5,91 @@ use ratatui::buffer::Buffer;
 
 /// The glyphs of one character set.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Glyphs {
+pub(crate) struct Glyphs {
     /// Lines between panes, by which neighbours they join: bit 0 up, 1 right, 2 down, 3 left.
-    pub joints: [&'static str; 16],
+    pub(crate) joints: [&'static str; 16],
     /// Bytes of `buffer.memory` on the wire or at the broker.
     pub in_flight: &'static str,
     /// Bytes waiting to be drained.
-    pub ready: &'static str,
+    pub(crate) ready: &'static str,
     /// Bytes of batches that still accept records.
     pub open: &'static str,
     /// Bytes waiting to be sent again.
     pub retrying: &'static str,
     /// Free bytes.
-    pub free: &'static str,
+    pub(crate) free: &'static str,
     /// A cell of a horizontal bar.
-    pub bar: &'static str,
+    pub(crate) bar: &'static str,
     /// The half cell at the end of a horizontal bar.
-    pub bar_half: &'static str,
+    pub(crate) bar_half: &'static str,
     /// Six levels of a vertical bar.
-    pub levels: [&'static str; 6],
+    pub(crate) levels: [&'static str; 6],
     /// The part of a timeline that has passed.
-    pub passed: &'static str,
+    pub(crate) passed: &'static str,
     /// The part ahead that was already simulated before a rewind.
     pub known: &'static str,
     /// The part that is still to come.
-    pub ahead: &'static str,
+    pub(crate) ahead: &'static str,
     /// The present on a timeline.
     pub now: &'static str,
     /// A fault, or another command, on a time axis.
     pub fault: &'static str,
     /// The vertical line through a chart at a fault.
-    pub fault_line: &'static str,
+    pub(crate) fault_line: &'static str,
     /// A horizontal threshold in a chart.
-    pub threshold: &'static str,
+    pub(crate) threshold: &'static str,
     /// Lower left corner of a chart's axes.
-    pub axis_corner: &'static str,
+    pub(crate) axis_corner: &'static str,
     /// Vertical axis.
-    pub axis_y: &'static str,
+    pub(crate) axis_y: &'static str,
     /// Vertical axis beside a label.
-    pub axis_y_tick: &'static str,
+    pub(crate) axis_y_tick: &'static str,
     /// Horizontal axis.
-    pub axis_x: &'static str,
+    pub(crate) axis_x: &'static str,
     /// A step of the playbook on a time axis.
     pub step: &'static str,
     /// A check that passed.
-    pub held: &'static str,
+    pub(crate) held: &'static str,
     /// A check that failed.
     pub failed: &'static str,
     /// A check that is undecided.
-    pub pending: &'static str,
+    pub(crate) pending: &'static str,
     /// A warning or an alert.
     pub alert: &'static str,
     /// The selected line of a list.
-    pub selected: &'static str,
+    pub(crate) selected: &'static str,
     /// The separator between items on a line.
-    pub dot: &'static str,
+    pub(crate) dot: &'static str,
     /// At the end of a cut text.
-    pub ellipsis: &'static str,
+    pub(crate) ellipsis: &'static str,
     /// From one thing to another.
-    pub arrow: &'static str,
+    pub(crate) arrow: &'static str,
     /// From an effect to its cause, on the line below.
-    pub because: &'static str,
+    pub(crate) because: &'static str,
     /// There is more above.
-    pub more_above: &'static str,
+    pub(crate) more_above: &'static str,
     /// There is more below.
-    pub more_below: &'static str,
+    pub(crate) more_below: &'static str,
     /// Before a factor: `×4`.
     pub times: &'static str,
     /// A healthy link.
-    pub link_up: &'static str,
+    pub(crate) link_up: &'static str,
     /// A link that drops all packets.
-    pub link_cut: &'static str,
+    pub(crate) link_cut: &'static str,
     /// A link that refuses connections.
-    pub link_refusing: &'static str,
+    pub(crate) link_refusing: &'static str,
     /// A link that is slower than configured.
-    pub link_degraded: &'static str,
+    pub(crate) link_degraded: &'static str,
     /// The last stable offset.
     pub stable: &'static str,
     /// The high watermark.
-    pub watermark: &'static str,
+    pub(crate) watermark: &'static str,
     /// A missing value.
     pub none: &'static str,
 }
 
 /// For terminals that show Unicode.
-pub const UNICODE: Glyphs = Glyphs {
+pub(crate) const UNICODE: Glyphs = Glyphs {
     joints: [
         " ", "╵", "╶", "╰", "╷", "│", "╭", "├", "╴", "╯", "─", "┴", "╮", "┤", "┬", "┼",
     ],
@@ -135,7 +135,7 @@ pub const UNICODE: Glyphs = Glyphs {
 };
 
 /// For terminals that show only ASCII.
-pub const ASCII: Glyphs = Glyphs {
+pub(crate) const ASCII: Glyphs = Glyphs {
     joints: [
         " ", "|", "-", "+", "|", "|", "+", "+", "-", "+", "-", "+", "+", "+", "+", "+",
     ],
@@ -182,7 +182,7 @@ pub const ASCII: Glyphs = Glyphs {
 
 /// Replaces any remaining non-ASCII character (in titles, keys or scenario text) by an ASCII
 /// equivalent, so that a terminal without UTF-8 never gets a byte that it cannot show.
-pub fn asciify(buffer: &mut Buffer) {
+pub(crate) fn asciify(buffer: &mut Buffer) {
     for cell in &mut buffer.content {
         if !cell.symbol().is_ascii() {
             let twin = ascii_equivalent(cell.symbol().chars().next().unwrap_or('?'));

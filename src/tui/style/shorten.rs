@@ -10,7 +10,7 @@ use crate::tui::style::text;
 
 /// How the names of one column are cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shortener {
+pub(crate) struct Shortener {
     /// The width of the suffix to keep.
     tail: u16,
     ellipsis: &'static str,
@@ -18,7 +18,7 @@ pub struct Shortener {
 
 impl Shortener {
     /// A shortener that keeps no suffix.
-    pub const fn at_ends(ellipsis: &'static str) -> Self {
+    pub(crate) const fn at_ends(ellipsis: &'static str) -> Self {
         Self { tail: 0, ellipsis }
     }
 
@@ -52,7 +52,7 @@ impl Shortener {
     }
 
     /// Truncates a name to at most `cells`.
-    pub fn fit<'a>(&self, name: &'a str, cells: u16) -> Cow<'a, str> {
+    pub(crate) fn fit<'a>(&self, name: &'a str, cells: u16) -> Cow<'a, str> {
         if self.tail == 0 || text::width(name) <= cells {
             return text::fit(name, cells, self.ellipsis);
         }

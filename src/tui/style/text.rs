@@ -16,7 +16,7 @@ use ratatui::text::{Line, Span};
 use crate::text::strings::{JOINERS, append, is_harmless};
 
 /// `text` with control and invisible characters escaped: `\n`, `\x1b`, `\u{202e}`.
-pub fn visible(text: &str) -> Cow<'_, str> {
+pub(crate) fn visible(text: &str) -> Cow<'_, str> {
     // Terminals disagree on the width of joined characters.
     let is_escaped = |c| !is_harmless(c) || JOINERS.contains(&c);
     if !text.chars().any(is_escaped) {
@@ -45,7 +45,7 @@ fn escape(out: &mut String, code: u32) {
 }
 
 /// Bytes of a key or value as text, with what is not text shown as `\xff`.
-pub fn visible_bytes(bytes: &[u8]) -> String {
+pub(crate) fn visible_bytes(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         out.push_str(&visible(chunk.valid()));
@@ -76,13 +76,13 @@ pub(crate) fn widest<'a>(texts: impl IntoIterator<Item = &'a str>) -> u16 {
 }
 
 /// Cells that one character takes.
-pub fn char_width(c: char) -> u16 {
+pub(crate) fn char_width(c: char) -> u16 {
     width(c.encode_utf8(&mut [0; 4]))
 }
 
 /// The longest beginning of `text` that fits into `cells`, ending in `ellipsis` when cut. Like
 /// all functions here that cut text, it drops a number rather than show a part of it.
-pub fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
+pub(crate) fn fit<'a>(text: &'a str, cells: u16, ellipsis: &str) -> Cow<'a, str> {
     if width(text) <= cells {
         return Cow::Borrowed(text);
     }
@@ -110,7 +110,7 @@ pub(crate) fn clauses_in(text: &str, cells: u16) -> Option<&str> {
 }
 
 /// `text` broken into lines of at most `cells`, between words where there are any.
-pub fn wrap(text: &str, cells: u16) -> Vec<String> {
+pub(crate) fn wrap(text: &str, cells: u16) -> Vec<String> {
     let mut spaced = String::with_capacity(text.len());
     for mut word in text.split_inclusive(char::is_whitespace) {
         // A word wider than the line breaks before a number, not inside it.
@@ -157,7 +157,13 @@ pub(crate) fn marked(
 }
 
 /// Draws `text` at an offset inside `area`, cut at its right edge; returns the column after it.
-pub fn put(buffer: &mut Buffer, area: Rect, at: (u16, u16), text: &str, style: Style) -> u16 {
+pub(crate) fn put(
+    buffer: &mut Buffer,
+    area: Rect,
+    at: (u16, u16),
+    text: &str,
+    style: Style,
+) -> u16 {
     let (dx, dy) = at;
     let x = area.x.saturating_add(dx);
     if dy >= area.height || dx >= area.width {
@@ -188,7 +194,7 @@ fn write(buffer: &mut Buffer, (x, y): (u16, u16), text: &str, cells: u16, style:
 }
 
 /// Draws `text` so that it ends at the right edge of `area`, when all of it fits.
-pub fn put_right(buffer: &mut Buffer, area: Rect, dy: u16, text: &str, style: Style) {
+pub(crate) fn put_right(buffer: &mut Buffer, area: Rect, dy: u16, text: &str, style: Style) {
     let cells = width(text);
     if cells <= area.width {
         put(buffer, area, (area.width - cells, dy), text, style);
@@ -196,7 +202,7 @@ pub fn put_right(buffer: &mut Buffer, area: Rect, dy: u16, text: &str, style: St
 }
 
 /// Draws one styled line at row `dy` of `area`, cut at its right edge.
-pub fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
+pub(crate) fn put_line(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>) {
     if dy < area.height && area.width > 0 {
         let mut width = area.width;
         if line.width() > width.into() {
@@ -219,7 +225,13 @@ pub(crate) fn put_lines(buffer: &mut Buffer, area: Rect, lines: &[Line<'_>]) {
 }
 
 /// As [`put_line`], ending in `ellipsis` where the line is cut.
-pub fn put_line_cut(buffer: &mut Buffer, area: Rect, dy: u16, line: &Line<'_>, ellipsis: &str) {
+pub(crate) fn put_line_cut(
+    buffer: &mut Buffer,
+    area: Rect,
+    dy: u16,
+    line: &Line<'_>,
+    ellipsis: &str,
+) {
     let cells = width(ellipsis);
     if line.width() <= usize::from(area.width) || dy >= area.height || cells > area.width {
         return put_line(buffer, area, dy, line);

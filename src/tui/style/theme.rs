@@ -16,8 +16,8 @@ use ratatui::text::Span;
 
 use crate::tui::style::glyph::{self, Glyphs};
 
-pub use environment::Environment;
-pub use styles::{Styles, parse_style};
+pub(crate) use environment::Environment;
+pub(crate) use styles::{Styles, parse_style};
 
 /// The styles and glyphs that panes draw with.
 #[derive(Clone, Debug)]
@@ -25,11 +25,11 @@ pub struct Theme {
     /// The semantic styles.
     pub styles: Styles,
     /// The glyphs of the character set.
-    pub glyphs: &'static Glyphs,
+    pub(crate) glyphs: &'static Glyphs,
     /// Chart drawing style.
     pub marker: Marker,
     /// Which characters may reach the terminal.
-    pub charset: Charset,
+    pub(crate) charset: Charset,
 }
 
 /// A choice of colours.

@@ -9,22 +9,22 @@ use crate::tui::style::theme::Theme;
 
 /// One part of a stacked bar.
 #[derive(Clone, Copy, Debug)]
-pub struct Part {
+pub(crate) struct Part {
     /// The part's size, in the unit of the bar's `total`.
     pub value: u64,
     /// The glyph that tells it apart.
-    pub glyph: &'static str,
+    pub(crate) glyph: &'static str,
     /// Its style.
     pub style: Style,
 }
 
 /// A bar divided into parts in proportion to `total`.
 #[derive(Debug)]
-pub struct StackedBar<'a> {
+pub(crate) struct StackedBar<'a> {
     /// The parts from left to right.
     pub parts: &'a [Part],
     /// The value that the full width represents.
-    pub total: u64,
+    pub(crate) total: u64,
     /// The glyph and style of the width that no part covers.
     pub rest: Part,
 }
@@ -77,7 +77,7 @@ fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
 
 /// A thin bar that fills by halves of a cell.
 #[derive(Debug)]
-pub struct Gauge<'a> {
+pub(crate) struct Gauge<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// How full, from 0 to 1.

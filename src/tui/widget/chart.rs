@@ -7,14 +7,13 @@ mod time_axis;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
 use ratatui::widgets::Widget;
 
 use crate::rehearsal::clock::Clock;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
-use crate::tui::style::theme::{Marker, Theme};
-use crate::tui::widget::raster::{self, DOTS_Y, Raster};
+use crate::tui::style::theme::Theme;
+use crate::tui::widget::raster::DOTS_Y;
 use crate::tui::widget::timeline::{Mark, MarkKind};
 
 pub(crate) use curve::{Curve, Stroke};
@@ -30,11 +29,11 @@ const FAULT_LINE_CELLS: usize = 12;
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Sample {
     /// Smallest.
-    pub min: f64,
+    pub(crate) min: f64,
     /// Mean.
     pub mean: f64,
     /// Largest.
-    pub max: f64,
+    pub(crate) max: f64,
 }
 
 impl Sample {
@@ -49,7 +48,7 @@ impl Sample {
 
     /// The sum of two samples.
     #[must_use]
-    pub const fn plus(self, other: Self) -> Self {
+    pub(crate) const fn plus(self, other: Self) -> Self {
         Self {
             min: self.min + other.min,
             mean: self.mean + other.mean,
@@ -58,76 +57,24 @@ impl Sample {
     }
 }
 
-/// The way that a layer is drawn.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shape {
-    /// A line through the values.
-    Line,
-    /// A lightly shaded area below the mean.
-    Area,
-    /// A solid area below the mean.
-    Solid,
-}
-
-impl Shape {
-    /// The shape's legend symbol, `cells` wide.
-    pub fn key(self, theme: &Theme, cells: usize) -> String {
-        let bits = match self {
-            Self::Line => 0x36,
-            Self::Area => 0x95,
-            Self::Solid => 0xff,
-        };
-        self.glyph(theme.marker, bits).to_string().repeat(cells)
-    }
-
-    /// The character for a cell with these braille bits.
-    fn glyph(self, marker: Marker, bits: u8) -> char {
-        match (marker, self) {
-            (Marker::Braille, _) => raster::braille(bits),
-            (Marker::Block, Self::Line) => raster::block(bits),
-            (Marker::Block, Self::Area) => '░',
-            (Marker::Block, Self::Solid) => '▒',
-            (Marker::Dot, Self::Line) => '•',
-            (Marker::Dot, Self::Area) => '·',
-            (Marker::Dot, Self::Solid) => '▪',
-            (Marker::Ascii, Self::Line) => raster::ascii(bits),
-            (Marker::Ascii, Self::Area) => ':',
-            (Marker::Ascii, Self::Solid) => '#',
-        }
-    }
-}
-
-/// One data series of a chart.
-#[derive(Clone, Debug)]
-pub struct Layer {
-    /// One sample per dot column (two per cell); `None` where there is no value.
-    pub samples: Vec<Option<Sample>>,
-    /// Its shape.
-    pub shape: Shape,
-    /// Its style.
-    pub style: Style,
-}
-
 /// A chart of values over simulated time.
 #[derive(Debug)]
-pub struct Chart<'a> {
+pub(crate) struct Chart<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The time range of the horizontal axis.
-    pub window: TimeWindow,
+    pub(crate) window: TimeWindow,
     /// The value at the top; the bottom is 0.
-    pub top: f64,
+    pub(crate) top: f64,
     /// Formats a value for the vertical axis.
     pub label: fn(f64) -> String,
-    /// Layers, the lower ones first.
-    pub layers: &'a [Layer],
     /// Values with a horizontal line.
-    pub thresholds: &'a [f64],
+    pub(crate) thresholds: &'a [f64],
     /// Marks on the time axis; faults have a vertical line, too.
-    pub marks: &'a [Mark],
+    pub(crate) marks: &'a [Mark],
 }
 
-/// What a [`Chart`] draws besides its layers.
+/// What a [`Chart`] draws between its axes.
 #[derive(Debug, Default)]
 pub(crate) struct Extras<'a> {
     /// Width of the axis labels that the samples were prepared for.
@@ -140,18 +87,18 @@ pub(crate) struct Extras<'a> {
 }
 
 /// Cells that the vertical axis takes for labels of this width.
-pub const fn axis_cells(label_width: u16) -> u16 {
+pub(crate) const fn axis_cells(label_width: u16) -> u16 {
     label_width + 1
 }
 
 /// Width of the plot itself inside `area`, so that callers can prepare two samples for each cell.
-pub fn plot_columns(area: Rect, label_width: u16) -> u16 {
+pub(crate) fn plot_columns(area: Rect, label_width: u16) -> u16 {
     area.width.saturating_sub(axis_cells(label_width))
 }
 
 impl Chart<'_> {
     /// Width of the widest label of the vertical axis.
-    pub fn label_width(top: f64, label: fn(f64) -> String) -> u16 {
+    pub(crate) fn label_width(top: f64, label: fn(f64) -> String) -> u16 {
         [top, top / 2.0, 0.0]
             .map(|value| text::width(&label(value)))
             .into_iter()
@@ -194,7 +141,6 @@ impl Chart<'_> {
         };
         let previous = (!extras.previous.is_empty()).then_some(previous);
         self.draw_curves(previous.as_slice(), plot, buffer);
-        self.draw_layers(plot, buffer);
         self.draw_curves(extras.curves, plot, buffer);
         self.draw_axis_y(area, plot, buffer);
         let axis = TimeAxis {
@@ -215,14 +161,10 @@ impl Chart<'_> {
     }
 
     fn has_data(&self, extras: &Extras<'_>) -> bool {
-        let layers = self.layers.iter().flat_map(|layer| &layer.samples);
         let curves = extras.curves.iter().flat_map(|curve| curve.samples);
         let mut bands = extras.bands.iter().flat_map(|band| &band.values);
-        let has_values = layers
-            .chain(curves)
-            .chain(extras.previous)
-            .any(Option::is_some)
-            || bands.any(Option::is_some);
+        let has_values =
+            curves.chain(extras.previous).any(Option::is_some) || bands.any(Option::is_some);
         has_values && self.top.is_finite() && self.top > 0.0
     }
 
@@ -296,58 +238,6 @@ impl Chart<'_> {
         }
     }
 
-    fn trace_layer(&self, layer: &Layer, plot: Rect) -> Raster {
-        let mut dots = Raster::new(plot.width, plot.height);
-        let rows = dots.rows();
-        let mut before: Option<usize> = None;
-        for (column, sample) in layer.samples.iter().enumerate().take(dots.columns()) {
-            let Some(sample) = sample else {
-                before = None;
-                continue;
-            };
-            let mean = self.row(sample.mean, rows);
-            match layer.shape {
-                Shape::Line => {
-                    let low = self.row(sample.min, rows).min(before.unwrap_or(usize::MAX));
-                    let high = self.row(sample.max, rows).max(before.unwrap_or(0));
-                    dots.set_run(column, low, high);
-                }
-                Shape::Area | Shape::Solid if sample.mean <= 0.0 => {}
-                Shape::Area if self.theme.marker == Marker::Braille => {
-                    hatch(&mut dots, column, mean);
-                }
-                Shape::Area | Shape::Solid => dots.set_run(column, 0, mean),
-            }
-            before = Some(mean);
-        }
-        dots
-    }
-
-    fn draw_layers(&self, plot: Rect, buffer: &mut Buffer) {
-        // The dots of the areas so far, which later areas merge with.
-        let mut areas = Raster::new(plot.width, plot.height);
-        for layer in self.layers {
-            let dots = self.trace_layer(layer, plot);
-            let is_area = layer.shape != Shape::Line;
-            for at in plot.positions() {
-                let column = usize::from(at.x - plot.x);
-                let row = usize::from(at.y - plot.y);
-                let layer_bits = dots.bits(column, row);
-                if layer_bits == 0 {
-                    continue;
-                }
-                let bits = if is_area {
-                    areas.add_bits(column, row, layer_bits)
-                } else {
-                    layer_bits
-                };
-                let c = layer.shape.glyph(self.theme.marker, bits);
-                buffer[at].reset();
-                buffer[at].set_char(c).set_style(layer.style);
-            }
-        }
-    }
-
     fn draw_axis_y(&self, area: Rect, plot: Rect, buffer: &mut Buffer) {
         let glyphs = self.theme.glyphs;
         let style = self.theme.styles.chart.axis;
@@ -384,16 +274,6 @@ impl Chart<'_> {
     }
 }
 
-/// Shades a column lightly: every other dot below `row`, and `row` itself.
-fn hatch(dots: &mut Raster, column: usize, row: usize) {
-    for below in 0..row {
-        if (column + below).is_multiple_of(2) {
-            dots.set(column, below);
-        }
-    }
-    dots.set(column, row);
-}
-
 /// The largest mean among the samples, or 0.
 pub(crate) fn peak(samples: &[Option<Sample>]) -> f64 {
     samples
@@ -410,7 +290,7 @@ pub(crate) fn bytes_top(bytes: f64) -> f64 {
 }
 
 /// The smallest round number that is at least `value`.
-pub fn nice_top(value: f64) -> f64 {
+pub(crate) fn nice_top(value: f64) -> f64 {
     if !value.is_finite() || value <= 0.0 {
         return 1.0;
     }

@@ -20,7 +20,7 @@ const ASCII: [&str; 3] = [
 const CELLS: usize = 4;
 
 /// The three lines of a number. Characters other than digits, `.` and `:` become digit-wide blanks.
-pub fn large(theme: &Theme, number: &str) -> [String; 3] {
+pub(crate) fn large(theme: &Theme, number: &str) -> [String; 3] {
     let (font, point) = match theme.charset {
         Charset::Unicode => (UNICODE, "▀ "),
         Charset::Ascii => (ASCII, ". "),

@@ -20,13 +20,13 @@ const LEFT: u8 = 8;
 
 /// The borders around and between panes.
 #[derive(Debug)]
-pub struct Grid<'a> {
+pub(crate) struct Grid<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The panes' areas, including borders; neighbours overlap by one cell.
     pub panes: &'a [Rect],
     /// The pane whose border is highlighted.
-    pub focused: Option<Rect>,
+    pub(crate) focused: Option<Rect>,
 }
 
 impl<'a> Grid<'a> {
@@ -91,9 +91,7 @@ fn trace(pane: Rect, mut each: impl FnMut(u16, u16, u8)) {
 
 /// The title on a pane's top border: its name on the left, its current value on the right.
 #[derive(Debug)]
-pub struct Title<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
+pub(crate) struct Title<'a> {
     /// The digit that focuses the pane, its name and its subject.
     pub name: Line<'a>,
     /// The current value with its unit.
@@ -146,7 +144,7 @@ fn put_padded(buffer: &mut Buffer, at: (u16, u16), line: &Line<'_>, cells: u16) 
 
 /// The inside of a pane: its outline less the borders and, if it is wide enough, one blank column
 /// on each side.
-pub fn inside(outline: Rect) -> Rect {
+pub(crate) fn inside(outline: Rect) -> Rect {
     let pad = if outline.width >= 24 { 2 } else { 1 };
     Rect {
         x: outline.x.saturating_add(pad),

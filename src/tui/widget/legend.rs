@@ -15,7 +15,7 @@ const VALUE_CELLS: usize = 8;
 const LINES_MAX: usize = 2;
 
 /// The named parts of a bar in lines of `width` cells, each with its value; empty parts are dim.
-pub fn legend(
+pub(crate) fn legend(
     theme: &Theme,
     width: u16,
     parts: impl IntoIterator<Item = (&'static str, Part)>,

@@ -2,16 +2,16 @@
 //! cell, as in braille. ASCII and block charts pick a character from the same dots.
 
 /// Dots across one cell.
-pub const DOTS_X: usize = 2;
+pub(crate) const DOTS_X: usize = 2;
 /// Dots down one cell.
-pub const DOTS_Y: usize = 4;
+pub(crate) const DOTS_Y: usize = 4;
 
 /// Bits of braille dots by column and row within a cell.
 const BITS: [[u8; DOTS_Y]; DOTS_X] = [[0x01, 0x02, 0x04, 0x40], [0x08, 0x10, 0x20, 0x80]];
 
 /// A grid of dots, one byte of braille bits a cell.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Raster {
+pub(crate) struct Raster {
     width: usize,
     height: usize,
     cells: Vec<u8>,
@@ -49,14 +49,14 @@ impl Raster {
     }
 
     /// Sets the dots of one column from row `low` to row `high`, both included.
-    pub fn set_run(&mut self, column: usize, low: usize, high: usize) {
+    pub(crate) fn set_run(&mut self, column: usize, low: usize, high: usize) {
         for row in low..=high.min(self.rows().saturating_sub(1)) {
             self.set(column, row);
         }
     }
 
     /// Adds braille bits to a cell, and returns its new bits.
-    pub fn add_bits(&mut self, x: usize, y: usize, bits: u8) -> u8 {
+    pub(crate) fn add_bits(&mut self, x: usize, y: usize, bits: u8) -> u8 {
         self.cells.get_mut(y * self.width + x).map_or(bits, |cell| {
             *cell |= bits;
             *cell
@@ -64,30 +64,18 @@ impl Raster {
     }
 
     /// The braille bits of a cell, 0 when it is empty.
-    pub fn bits(&self, x: usize, y: usize) -> u8 {
+    pub(crate) fn bits(&self, x: usize, y: usize) -> u8 {
         self.cells.get(y * self.width + x).copied().unwrap_or(0)
     }
 }
 
 /// The braille character of some bits.
-pub fn braille(bits: u8) -> char {
+pub(crate) fn braille(bits: u8) -> char {
     char::from_u32(0x2800 + u32::from(bits)).unwrap_or(' ')
 }
 
 /// Bits of the upper half of a cell.
 const UPPER: u8 = 0x01 | 0x02 | 0x08 | 0x10;
-
-/// The ASCII character for a line, by whether its dots are in the cell's upper or lower half.
-pub const fn ascii(bits: u8) -> char {
-    let high = bits & UPPER != 0;
-    let low = bits & !UPPER != 0;
-    match (high, low) {
-        (true, true) => '*',
-        (true, false) => '"',
-        (false, true) => '_',
-        (false, false) => ' ',
-    }
-}
 
 /// The half-block character for a line, by whether its dots are in the upper or lower half.
 pub const fn block(bits: u8) -> char {

@@ -8,13 +8,13 @@ use crate::tui::style::theme::Theme;
 
 /// A sparkline. Its bars are lower than a full cell, so that stacked sparklines stay distinct.
 #[derive(Debug)]
-pub struct Sparkline<'a> {
+pub(crate) struct Sparkline<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// One value a cell; `None` where there is none.
     pub values: &'a [Option<f64>],
     /// The value of the highest bar, above 0.
-    pub top: f64,
+    pub(crate) top: f64,
 }
 
 impl Widget for &Sparkline<'_> {

@@ -15,7 +15,7 @@ use crate::tui::style::theme::Theme;
 
 /// A column's alignment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Align {
+pub(crate) enum Align {
     /// Left-aligned, for text.
     Left,
     /// Right-aligned, for numbers.
@@ -24,13 +24,13 @@ pub enum Align {
 
 /// One column.
 #[derive(Clone, Copy, Debug)]
-pub struct Column {
+pub(crate) struct Column {
     /// Its heading.
-    pub heading: &'static str,
+    pub(crate) heading: &'static str,
     /// Its width in cells.
     pub cells: u16,
     /// The alignment of its cells.
-    pub align: Align,
+    pub(crate) align: Align,
 }
 
 impl Column {
@@ -59,7 +59,7 @@ pub struct Table<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// Columns from left to right, one blank between them.
-    pub columns: &'a [Column],
+    pub(crate) columns: &'a [Column],
     /// Rows of one span a column.
     pub rows: &'a [Vec<Span<'a>>],
 }
@@ -130,7 +130,7 @@ fn put(
 }
 
 /// Cells that columns take together, with the blanks between them.
-pub fn total_cells(columns: &[Column]) -> u16 {
+pub(crate) fn total_cells(columns: &[Column]) -> u16 {
     columns
         .iter()
         .map(|column| column.cells + 1)

@@ -12,7 +12,7 @@ use crate::tui::style::theme::Theme;
 
 /// A marked event on a time axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Mark {
+pub(crate) struct Mark {
     /// The simulated time of the event.
     pub at: SimTime,
     /// The kind of event.
@@ -21,7 +21,7 @@ pub struct Mark {
 
 /// The kind of event that a mark represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MarkKind {
+pub(crate) enum MarkKind {
     /// A fault, or another command.
     Fault,
     /// An error that affects records, such as a refused send or a failed batch.
@@ -46,17 +46,17 @@ impl MarkKind {
 
 /// The whole run on one line, with a playhead and marks.
 #[derive(Debug)]
-pub struct Timeline<'a> {
+pub(crate) struct Timeline<'a> {
     /// The colours and glyphs to draw with.
     pub theme: &'a Theme,
     /// The whole run.
-    pub window: TimeWindow,
+    pub(crate) window: TimeWindow,
     /// The current simulated time.
     pub now: SimTime,
     /// The latest time that the run has reached, before any rewind.
-    pub furthest: SimTime,
+    pub(crate) furthest: SimTime,
     /// Marks, past and to come.
-    pub marks: &'a [Mark],
+    pub(crate) marks: &'a [Mark],
 }
 
 impl Widget for &Timeline<'_> {

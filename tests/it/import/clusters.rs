@@ -1,6 +1,6 @@
 //! Tests importing clusters from the output of Kafka's tools and from deployment manifests.
 
-use kdrill::scenario::{Overrides, Scenario, Source, open};
+use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 use kdrill::sim::config::ExistingTopic;
 use serde_json::json;

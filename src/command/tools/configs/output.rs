@@ -15,7 +15,7 @@ use super::ERROR;
 use crate::text::strings::append;
 
 /// The tool's "Completed updating" message for a change; `None` for other commands.
-pub fn completed(command: &Command, config: &Config) -> Option<String> {
+pub(crate) fn completed(command: &Command, config: &Config) -> Option<String> {
     let of = match command {
         Command::SetTopic { topic, .. } => {
             format!("config for topic {}", config.topic_name(*topic))

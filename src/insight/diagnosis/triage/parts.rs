@@ -284,7 +284,8 @@ fn is_minor_warning(
     simulation: &Simulation,
     insight: &Insight,
 ) -> bool {
-    let (kind, history) = (warning.kind, &warning.history);
+    let kind = warning.kind;
+    let history = &warning.history;
     let is_active = warning.standing == Standing::Active;
     match warning.subject {
         Subject::Topic(topic) if kind == WarningKind::SkewedPartitions => {

@@ -123,7 +123,7 @@ impl<'a> Context<'a> {
         })
     }
 
-    /// The latest command that changed the authorizer's decision, found by replaying the ACL commands.
+    /// The latest command that changed the authorizer's decision, found by replaying them.
     fn acl_change(self, denial: &Denial, until: SimTime) -> Option<Change<'a>> {
         let principal = &denial.principal;
         let (kind, name) = &denial.resource;

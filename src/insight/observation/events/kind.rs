@@ -10,7 +10,7 @@ use crate::sim::fact::{BrokerState, Disconnect, Fact, LinkState};
 
 /// The severity of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Severity {
+pub(crate) enum Severity {
     /// Routine activity.
     Info,
     /// An operator action or a recovery.
@@ -112,7 +112,7 @@ macro_rules! fact_kinds {
         }
 
         /// The severity of a fact.
-        pub fn severity(fact: &Fact) -> Severity {
+        pub(crate) fn severity(fact: &Fact) -> Severity {
             match fact {
                 $($($case => Severity::$case_severity,)* $pattern => Severity::$severity,)+
                 Fact::Symptom(symptom) => symptom.kind.definition().0,
@@ -294,7 +294,7 @@ impl FactKind {
 }
 
 /// The kind's name, as filters and expectations write it: `leader-changed`.
-pub fn kind_name(fact: &Fact) -> &'static str {
+pub(crate) fn kind_name(fact: &Fact) -> &'static str {
     FactKind::of(fact).name()
 }
 

@@ -21,12 +21,12 @@ use super::kind::{FactKind, Severity, severity};
 pub(crate) use bursts::Burst;
 
 /// The maximum number of log entries.
-pub const ENTRIES_MAX: usize = 4_096;
+pub(crate) const ENTRIES_MAX: usize = 4_096;
 /// The maximum number of markers on the time axis.
-pub const MARKERS_MAX: usize = 1_024;
+pub(crate) const MARKERS_MAX: usize = 1_024;
 
 /// Repeats that are at most this far apart share one marker.
-pub const MARK_PAUSE: SimSpan = SimSpan::from_seconds(30);
+pub(crate) const MARK_PAUSE: SimSpan = SimSpan::from_seconds(30);
 /// How many of the latest markers are searched for a repeat.
 const MARKS_SEARCHED: usize = 8;
 
@@ -261,7 +261,7 @@ fn has_same_details(fact: &Fact, next: &Fact) -> bool {
 }
 
 /// The producer that a fact is about, if it is about one.
-pub fn producer_of(fact: &Fact) -> Option<ProducerIndex> {
+pub(crate) fn producer_of(fact: &Fact) -> Option<ProducerIndex> {
     match *fact {
         Fact::PoolExhausted { producer }
         | Fact::ThreadBlocked { producer, .. }

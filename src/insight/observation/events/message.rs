@@ -534,7 +534,7 @@ fn blocked_on(producer: ProducerIndex, on: BlockedOn, config: &Config) -> String
 }
 
 /// A broker's state, to follow `broker N`.
-pub fn state_words(state: BrokerState) -> &'static str {
+pub(crate) fn state_words(state: BrokerState) -> &'static str {
     match state {
         BrokerState::Running => "is running",
         BrokerState::Paused => "is unresponsive",

@@ -11,7 +11,7 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
 /// The maximum intervals of one entry, over all its sets.
-pub const RUNS_MAX: usize = 2_048;
+pub(crate) const RUNS_MAX: usize = 2_048;
 
 /// The ordinals of an appended batch that are duplicates or out of order.
 pub(super) type Irregular = Vec<(Range<u64>, SiteKind)>;

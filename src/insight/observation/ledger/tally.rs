@@ -10,21 +10,21 @@ pub struct Tally {
     /// Acknowledged, but in no log.
     pub acknowledged_lost: u64,
     /// Acknowledged with `acks=0`, and not seen in a log yet.
-    pub unconfirmed: u64,
+    pub(crate) unconfirmed: u64,
     /// Failed, but in a log.
     pub failed_present: u64,
     /// Failed, and in no log.
     pub failed_absent: u64,
     /// In a log, but the process exited before the delivery result.
-    pub abandoned_present: u64,
+    pub(crate) abandoned_present: u64,
     /// In no log, and the process exited before the delivery result.
-    pub abandoned_absent: u64,
+    pub(crate) abandoned_absent: u64,
     /// Refused by `send()` and given up: they never got an ordinal.
     pub refused: u64,
     /// Copies in a log beyond the first, including records that the application resent.
     pub duplicated: u64,
     /// `duplicated` by cause, in the order of [`DuplicateCause::ALL`].
-    pub duplicated_by: [u64; DuplicateCause::COUNT],
+    pub(crate) duplicated_by: [u64; DuplicateCause::COUNT],
     /// Records that were appended after a later record of the same producer.
     pub reordered: u64,
     /// Records that had an update after the ledger had reduced them to totals.
@@ -143,7 +143,7 @@ impl Account {
     }
 
     /// The value of one field.
-    pub fn field(&self, field: LedgerField) -> u64 {
+    pub(crate) fn field(&self, field: LedgerField) -> u64 {
         let tally = &self.tally;
         match field {
             LedgerField::Sent => self.sent,
@@ -168,7 +168,7 @@ impl Account {
 
 /// The `FIELD` of a `ledger.FIELD` metric path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum LedgerField {
+pub(crate) enum LedgerField {
     /// Accepted by an accumulator.
     Sent,
     /// Acknowledged.

@@ -16,7 +16,7 @@ use by_record::RecordLatencies;
 use windowed::{Period, WINDOW, Windowed, micros};
 
 /// The maximum number of producers with their own stage histograms.
-pub const PRODUCERS_MAX: usize = 100;
+pub(crate) const PRODUCERS_MAX: usize = 100;
 
 /// A stage of a batch's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,17 +61,17 @@ impl Stage {
 
 /// The latency percentiles of one stage.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Percentiles {
+pub(crate) struct Percentiles {
     /// The number of batches.
     pub batches: u64,
     /// The median.
-    pub p50: SimSpan,
+    pub(crate) p50: SimSpan,
     /// The 95th percentile.
-    pub p95: SimSpan,
+    pub(crate) p95: SimSpan,
     /// The 99th percentile.
-    pub p99: SimSpan,
+    pub(crate) p99: SimSpan,
     /// The maximum.
-    pub max: SimSpan,
+    pub(crate) max: SimSpan,
 }
 
 /// Histograms of all stages, per producer.
@@ -104,7 +104,7 @@ impl Latency {
     }
 
     /// Adds a producer.
-    pub fn add_producer(&mut self) {
+    pub(crate) fn add_producer(&mut self) {
         if self.sets.len() <= PRODUCERS_MAX {
             self.sets.push(Default::default());
         }
@@ -113,7 +113,7 @@ impl Latency {
     }
 
     /// Records the acknowledged batches among `flows`.
-    pub fn observe(&mut self, flows: &[Flow]) {
+    pub(crate) fn observe(&mut self, flows: &[Flow]) {
         for flow in flows {
             let Flow::Acknowledged(batch) = flow else {
                 continue;
@@ -159,7 +159,7 @@ impl Latency {
 
     /// The percentiles of one producer and stage; `None` until a batch is acknowledged. Producers
     /// beyond [`PRODUCERS_MAX`] get those of their shared histogram.
-    pub fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
+    pub(crate) fn percentiles(&self, producer: ProducerIndex, stage: Stage) -> Option<Percentiles> {
         let index = self.index_of(producer)?;
         match stage {
             Stage::Total if index >= PRODUCERS_MAX => percentiles_of([&self.shared_total]),
@@ -190,7 +190,8 @@ impl Latency {
     }
 
     /// One stage over all producers; `None` while no batch was acknowledged.
-    pub fn percentiles_of_all(&self, stage: Stage) -> Option<Percentiles> {
+    #[cfg(test)]
+    fn percentiles_of_all(&self, stage: Stage) -> Option<Percentiles> {
         match stage {
             Stage::Total => percentiles_of(self.totals.iter().flat_map(|it| it.over(Period::Run))),
             _ => percentiles_of(self.sets.iter().map(|it| &it[stage as usize])),

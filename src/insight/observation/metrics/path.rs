@@ -40,7 +40,7 @@ pub struct PathProblem {
     /// The error message, without a full stop.
     pub message: String,
     /// The most similar valid name, if one is close.
-    pub nearest: Option<String>,
+    pub(crate) nearest: Option<String>,
 }
 
 impl PathProblem {
@@ -78,13 +78,6 @@ impl std::error::Error for PathProblem {}
 /// Checks that a run of this configuration has the metric.
 pub fn check(path: &str, config: &Config) -> Result<(), PathProblem> {
     resolve(path, config).map(drop)
-}
-
-/// The known word that equals `written` or is a likely correction of it.
-pub fn nearest<'a>(written: &str, known: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let known: Vec<_> = known.into_iter().collect();
-    let exact = known.iter().copied().find(|word| *word == written);
-    exact.or_else(|| strings::nearest(written, known))
 }
 
 pub fn resolve(path: &str, config: &Config) -> Resolved {

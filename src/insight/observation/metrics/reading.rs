@@ -89,7 +89,7 @@ impl Reading<'_> {
 }
 
 /// The partitions of one topic, from views sorted by topic and partition number.
-pub fn of_topic(partitions: &[PartitionView], topic: TopicIndex) -> &[PartitionView] {
+pub(crate) fn of_topic(partitions: &[PartitionView], topic: TopicIndex) -> &[PartitionView] {
     let first = partitions.partition_point(|partition| partition.topic < topic);
     let after = partitions.partition_point(|partition| partition.topic <= topic);
     &partitions[first..after]
@@ -97,13 +97,13 @@ pub fn of_topic(partitions: &[PartitionView], topic: TopicIndex) -> &[PartitionV
 
 /// How unevenly records are spread over the partitions of a topic.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Spread {
+pub(crate) struct Spread {
     /// The fullest partition.
-    pub fullest: PartitionIndex,
+    pub(crate) fullest: PartitionIndex,
     /// The fullest partition's records divided by the mean of all partitions.
     pub max_over_mean: f64,
     /// The coefficient of variation: standard deviation divided by mean.
-    pub cv: f64,
+    pub(crate) cv: f64,
 }
 
 impl Spread {

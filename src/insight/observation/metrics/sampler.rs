@@ -38,19 +38,19 @@ use traffic::Traffic;
 pub(crate) use defaults::{reported, shown_of_producer};
 
 /// The maximum number of producers whose shown metrics are always sampled.
-pub const PRODUCERS_SHOWN_MAX: usize = 1_024;
+pub(crate) const PRODUCERS_SHOWN_MAX: usize = 1_024;
 /// The maximum number of consumer groups whose shown metrics are always sampled.
-pub const GROUPS_SHOWN_MAX: usize = 64;
+pub(crate) const GROUPS_SHOWN_MAX: usize = 64;
 /// The maximum number of partitions whose shown metrics are always sampled.
-pub const PARTITIONS_SHOWN_MAX: usize = 128;
+pub(crate) const PARTITIONS_SHOWN_MAX: usize = 128;
 /// The maximum number of producers for which all client metrics are aggregated for the report.
-pub const PRODUCERS_SUMMED_MAX: usize = 10;
+pub(crate) const PRODUCERS_SUMMED_MAX: usize = 10;
 /// The maximum number of requested series, beyond the shown ones.
-pub const ASKED_MAX: usize = 65_536;
+pub(crate) const ASKED_MAX: usize = 65_536;
 /// The bucket budget of all series: 16 MiB.
-pub const BUCKETS_TOTAL_MAX: usize = 16 * 1024 * 1024 / size_of::<Bucket>();
+pub(crate) const BUCKETS_TOTAL_MAX: usize = 16 * 1024 * 1024 / size_of::<Bucket>();
 /// The maximum buckets of one series: enough for a sample every 100 ms for 400 s.
-pub const BUCKETS_MAX: usize = 4_096;
+pub(crate) const BUCKETS_MAX: usize = 4_096;
 /// The number of requested series that the bucket budget allows for.
 const REQUESTED_EXPECTED: usize = 64;
 /// Requested series beyond this many get progressively fewer buckets.

@@ -17,15 +17,15 @@ use crate::sim::time::{SimSpan, SimTime};
 /// The number of buckets in one shared chunk.
 const CHUNK: usize = 32;
 /// The lower limit of a series' `buckets_max`.
-pub const BUCKETS_MIN: usize = 16;
+pub(crate) const BUCKETS_MIN: usize = 16;
 
 /// The aggregate of the samples in one time interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Bucket {
     /// Smallest sample; NaN when there is none.
-    pub min: f64,
+    pub(crate) min: f64,
     /// Largest sample; NaN when there is none.
-    pub max: f64,
+    pub(crate) max: f64,
     /// Sum of the samples.
     pub sum: f64,
     /// The last sample; NaN when there is none.
@@ -168,12 +168,12 @@ impl Series {
     }
 
     /// The simulated time that one bucket covers.
-    pub fn bucket_span(&self) -> SimSpan {
+    pub(crate) fn bucket_span(&self) -> SimSpan {
         self.sample.times(self.stride)
     }
 
     /// The time of the first sample of bucket `index`.
-    pub fn bucket_start(&self, index: usize) -> SimTime {
+    pub(crate) fn bucket_start(&self, index: usize) -> SimTime {
         let number = self
             .first
             .saturating_add((index as u64).saturating_mul(self.stride));
@@ -181,7 +181,7 @@ impl Series {
     }
 
     /// The buckets in time order.
-    pub fn buckets(&self) -> impl DoubleEndedIterator<Item = &Bucket> {
+    pub(crate) fn buckets(&self) -> impl DoubleEndedIterator<Item = &Bucket> {
         self.sealed
             .iter()
             .flat_map(|chunk| chunk.iter())

@@ -14,7 +14,7 @@ use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 
 /// The maximum steps, and the maximum deliveries to consumers, kept per partition.
-pub const STEPS_MAX: usize = 131_072;
+pub(crate) const STEPS_MAX: usize = 131_072;
 
 /// One event in the history of a range of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -28,19 +28,19 @@ pub struct Step {
     /// The number of records.
     pub records: u32,
     /// The event.
-    pub happened: Happened,
+    pub(crate) happened: Happened,
 }
 
 impl Step {
     /// Ordinal after the last record.
-    pub fn end_ordinal(&self) -> u64 {
+    pub(crate) fn end_ordinal(&self) -> u64 {
         self.first_ordinal.saturating_add(u64::from(self.records))
     }
 }
 
 /// An event that affects a range of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Happened {
+pub(crate) enum Happened {
     /// The client wrote the records to a connection.
     Sent {
         /// The destination broker.
@@ -84,7 +84,7 @@ pub enum Happened {
 
 /// The batch history of all topics whose records are tracked.
 #[derive(Clone, Debug, Default)]
-pub struct Diary {
+pub(crate) struct Diary {
     /// By topic: whether its records are tracked.
     is_followed: Vec<bool>,
     /// By partition.
@@ -160,7 +160,7 @@ impl Diary {
     }
 
     /// The deliveries of a partition's records to consumers, in time order for each consumer.
-    pub fn deliveries(&self, partition: PartitionIndex) -> impl Iterator<Item = &Consumed> {
+    pub(crate) fn deliveries(&self, partition: PartitionIndex) -> impl Iterator<Item = &Consumed> {
         let page = self.pages.get(partition.index());
         page.into_iter().flat_map(|page| page.deliveries.iter())
     }

@@ -15,7 +15,7 @@ use crate::sim::time::SimTime;
 use crate::text::number::plural;
 
 /// The maximum number of a key's records that are listed. The latest are kept.
-pub const LISTED_MAX: usize = 40;
+pub(crate) const LISTED_MAX: usize = 40;
 /// The maximum number of deliveries to consumers in one record's trace.
 const READERS_MAX: usize = 8;
 
@@ -35,11 +35,11 @@ pub struct Story {
     /// A description of its outcome.
     pub fate: &'static str,
     /// The offsets of its current copies in the log.
-    pub offsets: Vec<u64>,
+    pub(crate) offsets: Vec<u64>,
     /// Its events, in time order.
     pub steps: Vec<(SimTime, String)>,
     /// Whether anything happened besides one send, one append and the acknowledgement.
-    pub is_troubled: bool,
+    pub(crate) is_troubled: bool,
 }
 
 /// The data collected for one record's trace.
@@ -56,7 +56,7 @@ struct RecordData {
 
 /// The traces of all tracked records of a key, in send order. Takes one pass over the batch history
 /// and the logs, however many records there are.
-pub fn stories(history: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story> {
+pub(crate) fn stories(history: &Diary, simulation: &Simulation, key: &[u8]) -> Vec<Story> {
     let records = simulation.records_of_key(key).into_iter();
     let mut collected: Vec<RecordData> = records
         .map(|(producer, partition, ordinal, sent)| RecordData {

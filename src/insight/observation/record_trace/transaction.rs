@@ -12,9 +12,9 @@ use crate::sim::view::{EndedBy, EntryKind, TransactionStep, TransactionView};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Outcome {
     /// The time and reason of the decision; `None` while it is open, or if no longer known.
-    pub decided: Option<(SimTime, String)>,
+    pub(crate) decided: Option<(SimTime, String)>,
     /// A description of the record's visibility to `read_committed` consumers.
-    pub visibility: String,
+    pub(crate) visibility: String,
 }
 
 /// The outcome of the record at `offset`, appended at `appended`; `None` if it is in no

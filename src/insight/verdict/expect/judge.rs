@@ -110,7 +110,7 @@ pub struct Judgement {
 
 /// The evaluator of all expectations of a run.
 #[derive(Clone, Debug, Default)]
-pub struct Judge {
+pub(crate) struct Judge {
     expectations: Arc<[Expectation]>,
     states: Vec<State>,
     judgements: Vec<Judgement>,
@@ -214,14 +214,6 @@ impl Judge {
     /// All expectations, in the order of the scenario.
     pub fn judgements(&self) -> &[Judgement] {
         &self.judgements
-    }
-
-    /// The number of expectations with this outcome.
-    pub fn count(&self, outcome: Outcome) -> usize {
-        self.judgements
-            .iter()
-            .filter(|judgement| judgement.outcome == outcome)
-            .count()
     }
 
     pub(crate) const fn expectations(&self) -> &Arc<[Expectation]> {

@@ -12,10 +12,10 @@ use super::{find, table};
 use crate::kafka::version::KafkaVersion;
 
 /// The dynamic overrides of one topic, one broker, or all brokers.
-pub type Level = BTreeMap<String, String>;
+pub(crate) type Level = BTreeMap<String, String>;
 
 /// The replication throttle rates, which can only be set dynamically.
-pub const THROTTLES: &[ConfigKey] = &[
+pub(crate) const THROTTLES: &[ConfigKey] = &[
     throttle(
         "leader.replication.throttled.rate",
         "Leader replication throttle in bytes per second.",
@@ -40,7 +40,7 @@ const fn throttle(name: &'static str, help: &'static str) -> ConfigKey {
 }
 
 /// The broker key that supplies the default for a topic key.
-pub fn synonym(of_topic: &str) -> Option<&'static ConfigKey> {
+pub(crate) fn synonym(of_topic: &str) -> Option<&'static ConfigKey> {
     match of_topic {
         "max.message.bytes" => find("message.max.bytes"),
         "segment.ms" => find("log.roll.ms"),
@@ -63,7 +63,7 @@ pub fn keys() -> impl Iterator<Item = &'static ConfigKey> {
 }
 
 /// Applies changes to a level. `None` deletes the key.
-pub fn apply(level: &mut Level, changes: &[(String, Option<String>)]) {
+pub(crate) fn apply(level: &mut Level, changes: &[(String, Option<String>)]) {
     for (key, value) in changes {
         match value {
             Some(value) => level.insert(key.clone(), value.clone()),
@@ -96,7 +96,7 @@ pub fn check(changes: &[(String, Option<String>)]) -> Result<(), ConfigProblem> 
 }
 
 /// Checks that no thread pool is more than halved or doubled between two configurations.
-pub fn check_command(
+pub(crate) fn check_command(
     before: &[(String, String)],
     after: &[(String, String)],
 ) -> Result<(), String> {

@@ -16,20 +16,18 @@ const VIP_ROUTING: &str = "com.example.VipRouting";
 const CRC32: &str = "com.example.Crc32";
 
 /// An example partitioner class, with its configuration keys.
-pub struct CustomClass {
+pub(crate) struct CustomClass {
     /// The name in `partitioner.class`.
     pub name: &'static str,
-    /// What it does, in one sentence.
-    pub help: &'static str,
     /// Its keys in the producer's configuration.
     pub keys: &'static [ConfigKey],
 }
 
 /// All example partitioner classes.
-pub const CUSTOM_CLASSES: &[CustomClass] = &[
+pub(crate) const CUSTOM_CLASSES: &[CustomClass] = &[
+    // Spreads the records of hot keys over several partitions.
     CustomClass {
         name: HOT_KEY_SPREAD,
-        help: "Spreads the records of hot keys over several partitions.",
         keys: &[
             ConfigKey::new(
                 "hot.keys",
@@ -48,9 +46,9 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
             .valid(Valid::AtLeast(1)),
         ],
     },
+    // Reserves the last partitions of a topic for listed keys.
     CustomClass {
         name: VIP_ROUTING,
-        help: "Reserves the last partitions of a topic for listed keys.",
         keys: &[
             ConfigKey::new(
                 "vip.keys",
@@ -69,9 +67,9 @@ pub const CUSTOM_CLASSES: &[CustomClass] = &[
             .valid(Valid::AtLeast(1)),
         ],
     },
+    // Hashes keys as librdkafka's consistent_random does.
     CustomClass {
         name: CRC32,
-        help: "Hashes keys as librdkafka's consistent_random does.",
         keys: &[],
     },
 ];

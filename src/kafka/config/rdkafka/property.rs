@@ -8,9 +8,9 @@ pub struct Property {
     /// Name, kind, range, default and help, as any table has them.
     pub key: ConfigKey,
     /// Other names for it; messages always use [`ConfigKey::name`].
-    pub aliases: &'static [&'static str],
+    pub(crate) aliases: &'static [&'static str],
     /// The client types that use it.
-    pub role: Role,
+    pub(crate) role: Role,
     /// Whether it is a global or a topic property.
     pub level: Level,
     /// Whether it is deprecated or experimental.
@@ -19,7 +19,7 @@ pub struct Property {
 
 /// The client types that use a property (the column `C/P` of librdkafka's documentation).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Role {
+pub(crate) enum Role {
     /// Producers and consumers.
     Both,
     /// Producers.

@@ -46,7 +46,7 @@ impl Cluster {
     }
 
     /// Resets the connections of some consumers at a broker.
-    pub fn reset_consumers(
+    pub(crate) fn reset_consumers(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
@@ -59,7 +59,7 @@ impl Cluster {
 
     /// Closes the broker's end of the selected consumers' connections without notifying them, and
     /// returns those connections.
-    pub fn close_consumers(
+    pub(crate) fn close_consumers(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,

@@ -32,10 +32,10 @@ pub struct Disk {
     /// Write throughput in bytes per second; `None` is unlimited.
     pub rate: Option<u64>,
     /// When all queued writes are done.
-    pub free_at: SimTime,
+    pub(crate) free_at: SimTime,
     /// Bytes written so far.
     pub bytes: u64,
-    pub space: Space,
+    pub(crate) space: Space,
     pub(crate) capacity: Capacity,
     /// Bytes that can be written before disk usage must be recomputed.
     headroom: u64,
@@ -51,7 +51,7 @@ pub struct Disk {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Space {
+pub(crate) enum Space {
     Free,
     /// Every write fails, until `disk heal` or `disk resize`.
     Full,

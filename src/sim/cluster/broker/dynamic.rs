@@ -77,12 +77,12 @@ fn settings(config: &Config, mut pairs: Vec<(String, String)>) -> BrokerSettings
 
 impl Cluster {
     /// The dynamic configuration of a broker, or the default of the cluster.
-    pub fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
+    pub(crate) fn broker_configs(&self, broker: Option<BrokerIndex>) -> &Level {
         &self.dynamic.levels[config_index(broker)]
     }
 
     /// Fails with an admin tool's timeout if the broker is not serving. A real tool retries first.
-    pub fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
+    pub(crate) fn check_answers(&self, broker: BrokerIndex) -> Result<(), String> {
         if self.brokers[broker.index()].is_serving() {
             return Ok(());
         }
@@ -90,7 +90,7 @@ impl Cluster {
     }
 
     /// Checks well-formed changes against the cluster's state. The error is the exception text.
-    pub fn check_broker(
+    pub(crate) fn check_broker(
         &self,
         config: &Config,
         broker: Option<BrokerIndex>,
@@ -130,7 +130,7 @@ impl Cluster {
     }
 
     /// Applies changes that [`Cluster::check_broker`] has accepted.
-    pub fn set_broker(
+    pub(crate) fn set_broker(
         &mut self,
         ctx: &mut Context<'_>,
         broker: Option<BrokerIndex>,

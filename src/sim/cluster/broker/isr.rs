@@ -35,7 +35,7 @@ pub(crate) enum IsrChange {
 
 /// A broker's requests to change ISRs.
 #[derive(Clone, Debug, Default)]
-pub struct IsrRequests {
+pub(crate) struct IsrRequests {
     /// The proposals in the request in flight; empty if there is none.
     sent: Vec<Proposal>,
     /// The proposals queued for the next request.

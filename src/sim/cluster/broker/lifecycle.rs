@@ -30,7 +30,7 @@ const INJECTED_MAX: u32 = 100_000;
 
 impl Cluster {
     /// Applies a fault command to a broker. The error explains why it had no effect.
-    pub fn on_fault(
+    pub(crate) fn on_fault(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
@@ -145,7 +145,7 @@ impl Cluster {
     }
 
     /// Resets the connections of some producers at a broker.
-    pub fn reset_connections(
+    pub(crate) fn reset_connections(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
@@ -158,7 +158,7 @@ impl Cluster {
 
     /// Closes the broker's end of the selected producers' connections without notifying them, and
     /// returns those connections. Their unread requests are dropped.
-    pub fn close_connections(
+    pub(crate) fn close_connections(
         &mut self,
         ctx: &mut Context<'_>,
         at: BrokerIndex,
@@ -417,7 +417,7 @@ impl Cluster {
 
 impl Cluster {
     /// Drops a broker's responses on the next `count` connections that get a Produce response.
-    pub fn swallow(&mut self, broker: BrokerIndex, count: u32) {
+    pub(crate) fn swallow(&mut self, broker: BrokerIndex, count: u32) {
         self.brokers[broker.index()].swallow += count;
     }
 

@@ -10,7 +10,7 @@ use crate::sim::runtime::speedup::Speedup;
 use crate::sim::time::{SimSpan, SimTime};
 
 #[derive(Clone, Debug, Default)]
-pub struct HandlerPool {
+pub(crate) struct HandlerPool {
     /// When each busy handler is done with everything assigned to it.
     busy_until: BinaryHeap<Reverse<SimTime>>,
     /// When queued requests get a handler, and how many they are.
@@ -116,7 +116,7 @@ impl HandlerPool {
     }
 
     /// How long the last request in the queue still waits.
-    pub fn queue_time(&self, now: SimTime) -> SimSpan {
+    pub(crate) fn queue_time(&self, now: SimTime) -> SimSpan {
         self.queued_until
             .back()
             .map_or(SimSpan::ZERO, |it| it.0.since(now))

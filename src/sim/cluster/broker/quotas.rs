@@ -23,7 +23,7 @@ const LENGTH_BYTES: u32 = 4;
 
 /// The cluster's quotas, and the producers' client ids.
 #[derive(Clone, Debug)]
-pub struct Quotas {
+pub(crate) struct Quotas {
     given: Vec<Quota>,
     /// By producer.
     client_ids: Vec<Arc<str>>,
@@ -31,7 +31,7 @@ pub struct Quotas {
 
 /// The user and client id whose bytes a broker counts together.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ShareKey {
+pub(crate) struct ShareKey {
     principal: Option<Arc<str>>,
     client_id: Option<Arc<str>>,
 }
@@ -83,17 +83,17 @@ impl Quotas {
 
 impl Cluster {
     /// The configured quotas, in the order in which they were set.
-    pub fn quotas(&self) -> &[Quota] {
+    pub(crate) fn quotas(&self) -> &[Quota] {
         &self.quotas.given
     }
 
     /// `kafka-configs.sh --alter` of users or clients.
-    pub fn set_quota(&mut self, entity: &QuotaEntity, producer_byte_rate: Option<u64>) {
+    pub(crate) fn set_quota(&mut self, entity: &QuotaEntity, producer_byte_rate: Option<u64>) {
         self.quotas.set(entity, producer_byte_rate);
     }
 
     /// Changes a producer's client id.
-    pub fn name_client(&mut self, producer: ProducerIndex, client_id: &str) {
+    pub(crate) fn name_client(&mut self, producer: ProducerIndex, client_id: &str) {
         self.quotas.client_ids[producer.index()] = client_id.into();
     }
 

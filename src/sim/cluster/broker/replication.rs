@@ -37,7 +37,7 @@ const FETCH_RESPONSE_BYTES: u32 = 60;
 /// One fetcher thread.
 #[derive(Clone, Debug, Default)]
 #[repr(C, align(64))]
-pub struct FetcherState {
+pub(crate) struct FetcherState {
     turn: u32,
     state: Fetching,
     /// When the last request reached the leader or, after that, when its response left.

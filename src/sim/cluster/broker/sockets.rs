@@ -14,7 +14,7 @@ use crate::sim::runtime::event::Channel;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Identifies one connection.
-pub trait Key: Copy + PartialEq {
+pub(crate) trait Key: Copy + PartialEq {
     /// The index of the producer or consumer.
     fn client(self) -> usize;
     /// Whether the client opened `self` to replace `other`.
@@ -23,21 +23,21 @@ pub trait Key: Copy + PartialEq {
 
 /// The open connections of all producers or all consumers, whose requests are `R`.
 #[derive(Clone, Debug)]
-pub struct Sockets<K, R> {
+pub(crate) struct Sockets<K, R> {
     by_client: Vec<SmallVec<[Socket<K, R>; 1]>>,
 }
 
 #[derive(Clone, Debug)]
-pub struct Socket<K, R> {
+pub(crate) struct Socket<K, R> {
     pub key: K,
-    pub pending: VecDeque<R>,
+    pub(crate) pending: VecDeque<R>,
     is_muted: bool,
     /// Whether its responses are dropped (`responses swallow`).
-    pub swallows: bool,
+    pub(crate) swallows: bool,
     peer: PeerState,
-    pub last_used: SimTime,
+    pub(crate) last_used: SimTime,
     /// Bytes of `acks=0` requests read since the last TCP window update.
-    pub unreported: u32,
+    pub(crate) unreported: u32,
     /// A consumer's fetch session.
     pub session: Option<u32>,
 }
@@ -107,7 +107,7 @@ impl<K: Key, R> Sockets<K, R> {
     }
 
     #[inline]
-    pub fn prefetch(&self, key: K) {
+    pub(crate) fn prefetch(&self, key: K) {
         prefetch_at(&self.by_client, key.client());
         prefetch_at(&self.by_client, key.client() + 1);
     }
@@ -129,7 +129,7 @@ impl<K: Key, R> Sockets<K, R> {
 
     /// Whether the client has opened another connection in place of this one.
     #[inline]
-    pub fn is_replaced(&self, key: K) -> bool {
+    pub(crate) fn is_replaced(&self, key: K) -> bool {
         self.of(key.client()).any(|socket| socket.key.replaces(key))
     }
 
@@ -145,7 +145,10 @@ impl<K: Key, R> Sockets<K, R> {
     }
 
     /// Closes the connections that match, and returns them.
-    pub fn close_all(&mut self, matches: impl Fn(&Socket<K, R>) -> bool) -> Vec<Socket<K, R>> {
+    pub(crate) fn close_all(
+        &mut self,
+        matches: impl Fn(&Socket<K, R>) -> bool,
+    ) -> Vec<Socket<K, R>> {
         let mut closed = Vec::new();
         for sockets in &mut self.by_client {
             while let Some(index) = sockets.iter().position(&matches) {
@@ -156,7 +159,7 @@ impl<K: Key, R> Sockets<K, R> {
     }
 
     /// Handles the client's close, which the broker notices after reading all earlier requests.
-    pub fn on_closed(&mut self, key: K) {
+    pub(crate) fn on_closed(&mut self, key: K) {
         match self.get_mut(key) {
             Some(socket) if socket.is_muted => socket.peer = PeerState::Closed,
             _ => drop(self.close(key)),
@@ -164,7 +167,7 @@ impl<K: Key, R> Sockets<K, R> {
     }
 
     /// Ends the request in progress, and returns the next one to handle.
-    pub fn read_next(&mut self, key: K, now: SimTime) -> Option<R> {
+    pub(crate) fn read_next(&mut self, key: K, now: SimTime) -> Option<R> {
         let socket = self.get_mut(key)?;
         let next = socket.pending.pop_front();
         socket.is_muted = next.is_some();
@@ -176,7 +179,7 @@ impl<K: Key, R> Sockets<K, R> {
     }
 
     /// Since when the least recently used idle connection has been idle.
-    pub fn idle_since(&self) -> Option<SimTime> {
+    pub(crate) fn idle_since(&self) -> Option<SimTime> {
         self.by_client
             .iter()
             .flatten()
@@ -188,7 +191,7 @@ impl<K: Key, R> Sockets<K, R> {
 impl<K, R> Socket<K, R> {
     /// Queues an arriving request, or returns it if it can be handled now.
     #[inline]
-    pub fn receive(&mut self, request: R) -> Option<R> {
+    pub(crate) fn receive(&mut self, request: R) -> Option<R> {
         if std::mem::replace(&mut self.is_muted, true) {
             self.pending.push_back(request);
             return None;
@@ -210,7 +213,7 @@ impl<K, R> Socket<K, R> {
         }
     }
 
-    pub fn idle_since(&self) -> Option<SimTime> {
+    pub(crate) fn idle_since(&self) -> Option<SimTime> {
         (!self.is_muted).then_some(self.last_used)
     }
 }

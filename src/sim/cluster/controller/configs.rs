@@ -58,7 +58,7 @@ impl TopicConfigs {
 
 impl Cluster {
     /// A topic's configuration overrides.
-    pub fn topic_configs(&self, topic: TopicIndex) -> &Level {
+    pub(crate) fn topic_configs(&self, topic: TopicIndex) -> &Level {
         match topic {
             TopicIndex::CONSUMER_OFFSETS => &self.topic_configs.consumer_offsets,
             TopicIndex::TRANSACTION_STATE => &self.topic_configs.transaction_state,
@@ -79,7 +79,7 @@ impl Cluster {
     ///
     /// The high watermark stays. After a lower `min.insync.replicas`, waiting requests complete
     /// only with the next append, fetch or ISR change (`TopicConfigHandler.updateLogConfig`).
-    pub fn set_topic(
+    pub(crate) fn set_topic(
         &mut self,
         ctx: &mut Context<'_>,
         topic: TopicIndex,

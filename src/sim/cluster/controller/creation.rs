@@ -33,7 +33,7 @@ impl Cluster {
     }
 
     /// Checks that a topic can be created. The error is the controller's message.
-    pub fn check_creation(&self, config: &Config, new: &NewTopic) -> Result<(), String> {
+    pub(crate) fn check_creation(&self, config: &Config, new: &NewTopic) -> Result<(), String> {
         let name = &new.name;
         if self.has(new.topic) {
             return match new.if_needless {
@@ -106,7 +106,7 @@ impl Cluster {
     }
 
     /// Creates a topic that [`Cluster::check_creation`] has accepted, unless it exists.
-    pub fn create_topic(&mut self, ctx: &mut Context<'_>, new: &NewTopic) {
+    pub(crate) fn create_topic(&mut self, ctx: &mut Context<'_>, new: &NewTopic) {
         let topic = new.topic;
         if self.has(topic) {
             return;

@@ -18,7 +18,7 @@ use crate::sim::runtime::context::Context;
 
 impl Cluster {
     /// Checks that a topic can be deleted. The error is the tool's message.
-    pub fn check_deletion(
+    pub(crate) fn check_deletion(
         &self,
         config: &Config,
         name: &str,
@@ -31,7 +31,7 @@ impl Cluster {
     }
 
     /// Deletes the topic of this name, if there is one.
-    pub fn delete_topic(&mut self, ctx: &mut Context<'_>, name: &str) {
+    pub(crate) fn delete_topic(&mut self, ctx: &mut Context<'_>, name: &str) {
         let Some((topic, _)) = self.existing(ctx.config).find(|(_, it)| *it == name) else {
             return;
         };

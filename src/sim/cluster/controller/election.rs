@@ -25,7 +25,7 @@ const ELIGIBLE_SINCE: KafkaVersion = KafkaVersion::new(4, 1, 0);
 
 /// Whether the controller tracks eligible leader replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Eligible {
+pub(crate) enum Eligible {
     /// ELR is enabled (KIP-966).
     Tracked,
     /// The last member of an ISR stays there instead.
@@ -148,7 +148,7 @@ impl Cluster {
     }
 
     /// The outcomes of an operator's election for one partition, or for all that need one.
-    pub fn plan_election(
+    pub(crate) fn plan_election(
         &self,
         election: ElectionType,
         partition: Option<TopicPartition>,
@@ -195,7 +195,7 @@ impl Cluster {
     }
 
     /// Runs an operator's election (`kafka-leader-election.sh`).
-    pub fn run_election(
+    pub(crate) fn run_election(
         &mut self,
         ctx: &mut Context<'_>,
         election: ElectionType,

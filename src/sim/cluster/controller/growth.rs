@@ -73,7 +73,7 @@ impl Cluster {
     }
 
     /// Checks a manual replica assignment that adds partitions to a topic.
-    pub fn check_placement(
+    pub(crate) fn check_placement(
         &self,
         config: &Config,
         topic: TopicIndex,
@@ -117,7 +117,7 @@ impl Cluster {
     }
 
     /// Grows a topic to `partitions`, with the replication factor of its first partition.
-    pub fn add_partitions(
+    pub(crate) fn add_partitions(
         &mut self,
         ctx: &mut Context<'_>,
         topic: TopicIndex,
@@ -137,7 +137,7 @@ impl Cluster {
     }
 
     /// Adds partitions by manual assignment. `replicas` also lists the existing ones.
-    pub fn place_partitions(
+    pub(crate) fn place_partitions(
         &mut self,
         ctx: &mut Context<'_>,
         topic: TopicIndex,

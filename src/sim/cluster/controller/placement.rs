@@ -11,7 +11,7 @@ use crate::sim::runtime::rng::Stream;
 
 /// All racks, in the order in which they are taken.
 #[derive(Clone, Debug)]
-pub struct RackList {
+pub(crate) struct RackList {
     racks: Vec<Rack>,
     epoch: u32,
     offset: usize,

@@ -33,14 +33,14 @@ pub(crate) const TASKS_BEGIN: SimSpan = SimSpan::from_millis(1);
 /// One-way trips between controllers for a pre-vote (KIP-996) and a vote.
 const VOTE_TRIPS: u64 = 4;
 /// The error of a command that needs an active controller.
-pub const NO_CONTROLLER: &str = "no controller is active";
+pub(crate) const NO_CONTROLLER: &str = "no controller is active";
 
 /// The current time and network state.
 type NetworkAt<'a> = (SimTime, &'a Network);
 
 /// The state of the controller quorum.
 #[derive(Clone, Debug)]
-pub struct Quorum {
+pub(crate) struct Quorum {
     /// The brokers that are also controllers; empty with dedicated controllers.
     voters: Vec<BrokerIndex>,
     leadership: Leadership,
@@ -106,13 +106,13 @@ impl Quorum {
 
 impl Cluster {
     /// The broker that is the active controller, where brokers are controllers.
-    pub fn active_controller(&self) -> Option<BrokerIndex> {
+    pub(crate) fn active_controller(&self) -> Option<BrokerIndex> {
         self.quorum.active()
     }
 
     /// The quorum as its leader describes it. No metadata log is kept: the end offset counts
     /// metadata versions and no-op records, and an absent node stays at its last heartbeat.
-    pub fn quorum_view(&self, network_at: NetworkAt<'_>) -> QuorumView {
+    pub(crate) fn quorum_view(&self, network_at: NetworkAt<'_>) -> QuorumView {
         let end = |version: u64, at: SimTime| version + at.as_nanos() / IDLE.as_nanos();
         let high_watermark = end(self.controller.image.version, network_at.0);
         let node = |broker: BrokerIndex| {
@@ -145,7 +145,7 @@ impl Cluster {
     }
 
     /// Whether a controller is active and has a majority, at this time and network state.
-    pub fn is_controlled_at(&self, network_at: NetworkAt<'_>) -> bool {
+    pub(crate) fn is_controlled_at(&self, network_at: NetworkAt<'_>) -> bool {
         self.quorum.voters.is_empty()
             || self.holder_takes_part(network_at) && self.has_majority(network_at)
     }

@@ -30,7 +30,7 @@ pub(crate) struct ReassignFailure {
 
 impl Cluster {
     /// Applies as much of the command as the tool does before any failure.
-    pub fn on_reassign(
+    pub(crate) fn on_reassign(
         &mut self,
         ctx: &mut Context<'_>,
         command: &Reassign,
@@ -127,7 +127,7 @@ impl Cluster {
     }
 
     /// The partitions with a reassignment in progress.
-    pub fn moves(&self) -> impl Iterator<Item = PartitionIndex> + '_ {
+    pub(crate) fn moves(&self) -> impl Iterator<Item = PartitionIndex> + '_ {
         self.partitions_in(self.controller.image())
             .filter(|index| self.partitions[index.index()].reassignment.is_some())
     }

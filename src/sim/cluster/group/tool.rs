@@ -25,7 +25,7 @@ const NO_COORDINATOR: &str = "TimeoutException: the group has no coordinator, be
 
 impl Cluster {
     /// Whether a group's coordinator knows it: it has, or had, members, or offsets.
-    pub fn is_group_known(&self, index: GroupIndex) -> bool {
+    pub(crate) fn is_group_known(&self, index: GroupIndex) -> bool {
         let group = &self.groups[index.index()];
         group.generation > 0
             || !group.members.is_empty()
@@ -44,7 +44,7 @@ impl Cluster {
     }
 
     /// Offsets that a reset would write, in the order of topics and numbers.
-    pub fn plan_reset(
+    pub(crate) fn plan_reset(
         &self,
         config: &Config,
         reset: &ResetOffsets,
@@ -88,7 +88,7 @@ impl Cluster {
     }
 
     /// Fails if a member subscribes to the topic, which forbids deleting its offsets.
-    pub fn check_delete_offsets(
+    pub(crate) fn check_delete_offsets(
         &self,
         index: GroupIndex,
         topic: TopicIndex,
@@ -120,7 +120,7 @@ impl Cluster {
     }
 
     /// Fails unless the group exists and is empty.
-    pub fn check_delete_group(&self, index: GroupIndex) -> Result<(), Refusal> {
+    pub(crate) fn check_delete_group(&self, index: GroupIndex) -> Result<(), Refusal> {
         if !self.is_group_known(index) {
             return Err("The group id does not exist.".into());
         }
@@ -153,7 +153,7 @@ impl Cluster {
     }
 
     /// The partitions that an action is about, in the order of topics and numbers.
-    pub fn partitions_in_scope(
+    pub(crate) fn partitions_in_scope(
         &self,
         index: GroupIndex,
         scope: &GroupScope,

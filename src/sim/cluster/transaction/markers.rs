@@ -29,7 +29,7 @@ const MARKER_RETRY: SimSpan = SimSpan::from_millis(10);
 
 /// A prepared commit or abort whose markers are being written.
 #[derive(Clone, Debug)]
-pub struct Completion {
+pub(crate) struct Completion {
     id_index: IdIndex,
     /// The coordinator.
     pub at: BrokerIndex,
@@ -57,14 +57,14 @@ impl Transactions {
 
 /// Markers from one broker for another.
 #[derive(Clone, Debug, Default)]
-pub struct MarkerQueue {
+pub(crate) struct MarkerQueue {
     waiting: Vec<MarkerOrder>,
     in_flight: u32,
 }
 
 /// One marker to be written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MarkerOrder {
+pub(crate) struct MarkerOrder {
     id_index: IdIndex,
     participant: Participant,
     control: ControlRecord,
@@ -72,20 +72,20 @@ pub struct MarkerOrder {
 
 /// The contents of a control record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ControlRecord {
+pub(crate) struct ControlRecord {
     /// The transaction's producer id, and the epoch that the marker carries.
     pub producer: ProducerIdAndEpoch,
     /// How the transaction ends.
     pub result: TransactionResult,
     /// The epoch of the coordinator that sends it.
-    pub coordinator_epoch: u32,
+    pub(crate) coordinator_epoch: u32,
     /// The transaction version under which the transaction ran.
     pub version: TransactionVersion,
 }
 
 /// A marker that waits for its replicas.
 #[derive(Clone, Copy, Debug)]
-pub struct MarkerWait {
+pub(crate) struct MarkerWait {
     partition: PartitionIndex,
     required_offset: u64,
     /// The call that it belongs to.

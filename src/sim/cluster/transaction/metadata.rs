@@ -18,7 +18,7 @@ const EPOCH_EXHAUSTED: i16 = i16::MAX - 1;
 
 /// A participant in a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Participant {
+pub(crate) enum Participant {
     /// A partition of a topic.
     Partition(PartitionIndex),
     /// The partition of `__consumer_offsets` that a group's offsets are in.
@@ -37,34 +37,34 @@ impl Participant {
 
 /// `TransactionMetadata`, as it is written into `__transaction_state`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TransactionMetadata {
+pub(crate) struct TransactionMetadata {
     /// The current producer id.
     pub producer_id: i64,
     /// The previous producer id, which a retry may still use.
-    pub previous_producer_id: i64,
+    pub(crate) previous_producer_id: i64,
     /// The producer id that takes over when this transaction completes, if the epoch is exhausted.
-    pub next_producer_id: i64,
+    pub(crate) next_producer_id: i64,
     /// The current producer epoch.
     pub epoch: i16,
     /// The previous epoch, which is kept only in memory.
-    pub last_epoch: i16,
+    pub(crate) last_epoch: i16,
     /// `transaction.timeout.ms` of the owner.
     pub timeout_ms: u64,
     /// The transaction's state.
     pub state: TransactionState,
     /// The partitions and groups in the transaction.
-    pub participants: SortedSet<Participant>,
+    pub(crate) participants: SortedSet<Participant>,
     /// When the transaction began.
-    pub started: Option<SimTime>,
+    pub(crate) started: Option<SimTime>,
     /// When the state last changed.
-    pub updated: SimTime,
+    pub(crate) updated: SimTime,
     /// The version that the transaction runs under.
     pub version: TransactionVersion,
 }
 
 /// A coordinator's decision on a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub(crate) enum Decision {
     /// Reject it with this error.
     Refuse(ErrorCode),
     /// Respond with success; no state changes.
@@ -112,7 +112,7 @@ impl TransactionMetadata {
     }
 
     /// Handles `InitProducerId`. With a transaction open it fails, and the caller must fence it.
-    pub fn init_producer_id(
+    pub(crate) fn init_producer_id(
         &self,
         current: Option<ProducerIdAndEpoch>,
         timeout_ms: u64,
@@ -166,7 +166,7 @@ impl TransactionMetadata {
     }
 
     /// The state that aborts an open transaction under a bumped epoch, which fences its owner.
-    pub fn fence(&self, version: TransactionVersion, now: SimTime) -> Option<Self> {
+    pub(crate) fn fence(&self, version: TransactionVersion, now: SimTime) -> Option<Self> {
         (self.state == TransactionState::Ongoing).then(|| Self {
             epoch: self.epoch.saturating_add(1),
             last_epoch: NO_PRODUCER_EPOCH,
@@ -217,7 +217,7 @@ impl TransactionMetadata {
     }
 
     /// The error, if the producer is not the owner or the participant is not in the transaction.
-    pub fn verify(
+    pub(crate) fn verify(
         &self,
         producer: ProducerIdAndEpoch,
         participant: Participant,
@@ -340,7 +340,7 @@ impl TransactionMetadata {
     }
 
     /// The producer id and epoch that the owner uses after `EndTxn`.
-    pub fn after_end(&self) -> ProducerIdAndEpoch {
+    pub(crate) fn after_end(&self) -> ProducerIdAndEpoch {
         if self.next_producer_id == NO_PRODUCER_ID {
             self.producer()
         } else {

@@ -32,13 +32,13 @@ const PART_BYTES: u32 = 30;
 
 /// All calls between brokers that are in flight.
 #[derive(Clone, Debug, Default)]
-pub struct Peers {
+pub(crate) struct Peers {
     slots: Pool<(u32, Option<PeerCall>)>,
 }
 
 /// One inter-broker request and its response.
 #[derive(Clone, Debug)]
-pub struct PeerCall {
+pub(crate) struct PeerCall {
     /// The sender.
     pub from: BrokerIndex,
     /// The receiver.
@@ -61,7 +61,7 @@ enum Stage {
 
 /// An inter-broker request.
 #[derive(Clone, Debug)]
-pub enum PeerRequest {
+pub(crate) enum PeerRequest {
     /// `AddPartitionsToTxn`.
     Add(AddPartitionsRequest),
     /// `WriteTxnMarkers`.
@@ -70,7 +70,7 @@ pub enum PeerRequest {
 
 /// A partition leader's `AddPartitionsToTxn` request to a coordinator.
 #[derive(Clone, Debug)]
-pub struct AddPartitionsRequest {
+pub(crate) struct AddPartitionsRequest {
     /// The client request that waits for the response.
     pub request: RequestId,
     /// The transaction's id.
@@ -78,7 +78,7 @@ pub struct AddPartitionsRequest {
     /// The producer id and epoch that the request names.
     pub producer: ProducerIdAndEpoch,
     /// The participants to add or verify.
-    pub participants: Vec<Participant>,
+    pub(crate) participants: Vec<Participant>,
     /// Whether they are added (version 2) or only verified.
     pub version: TransactionVersion,
 }

@@ -38,7 +38,7 @@ pub(super) const COMPLETION_RETRY: SimSpan = SimSpan::from_millis(20);
 
 /// A record that waits for its replicas.
 #[derive(Clone, Debug)]
-pub struct StateAppend {
+pub(crate) struct StateAppend {
     /// A sequence number that identifies its timeout.
     number: u32,
     /// The coordinator that wrote it.
@@ -53,7 +53,7 @@ pub struct StateAppend {
 
 /// The continuation to run when a record is replicated, or fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Continuation {
+pub(crate) enum Continuation {
     /// Respond to `InitProducerId` with the new epoch.
     Initialised(RequestId),
     /// Abort the fenced owner's transaction. A requesting new producer must retry; `None` is a
@@ -85,7 +85,7 @@ impl Continuation {
 
 /// The sender of a request to add partitions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AddRequester {
+pub(crate) enum AddRequester {
     /// The producer.
     Client(RequestId),
     /// A partition leader or group coordinator, on the producer's behalf.
@@ -94,7 +94,7 @@ pub enum AddRequester {
 
 impl StateAppend {
     /// Whether it is the Complete record of this id.
-    pub fn completes(&self, id_index: IdIndex) -> bool {
+    pub(crate) fn completes(&self, id_index: IdIndex) -> bool {
         self.id_index == id_index && self.continuation == Continuation::Completed
     }
 }

@@ -32,7 +32,10 @@ const NO_COORDINATOR: &str = "the transaction coordinator is not responding";
 
 impl Cluster {
     /// Fails if the id's coordinator is not responding. The reason's wording is kdrill's.
-    pub fn check_termination(&self, transactional_id: &str) -> Result<(), Cow<'static, str>> {
+    pub(crate) fn check_termination(
+        &self,
+        transactional_id: &str,
+    ) -> Result<(), Cow<'static, str>> {
         let home = self.transactions.partition_of(transactional_id);
         match home.and_then(|home| self.answering_leader(home)) {
             Some(_) => Ok(()),

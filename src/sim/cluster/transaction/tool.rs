@@ -39,7 +39,7 @@ const MILLIS_PER_MINUTE: u64 = 60_000;
 
 impl Cluster {
     /// The result of one of the tool's queries, or its error message.
-    pub fn transactions_answer(
+    pub(crate) fn transactions_answer(
         &self,
         inquiry: &TransactionsInquiry,
         (config, now): (&Config, SimTime),
@@ -266,7 +266,7 @@ impl Cluster {
     }
 
     /// Checks that `abort` would succeed in writing its marker.
-    pub fn check_abort(
+    pub(crate) fn check_abort(
         &self,
         abort: &AbortTransaction,
         config: &Config,
@@ -279,7 +279,7 @@ impl Cluster {
     }
 
     /// Writes an ABORT into one partition.
-    pub fn abort_transaction(
+    pub(crate) fn abort_transaction(
         &mut self,
         ctx: &mut Context<'_>,
         abort: &AbortTransaction,
@@ -350,7 +350,7 @@ impl Cluster {
 
 impl crate::sim::log::partition::Partition {
     /// The leader's producer states, ordered by producer id (`UnifiedLog.activeProducers`).
-    pub fn active_producers(&self) -> Vec<ActiveProducer> {
+    pub(crate) fn active_producers(&self) -> Vec<ActiveProducer> {
         let plain = self.plain_producers().map(ProducerState::active);
         let states = self.transactions().into_iter();
         let transactional = states.flat_map(ProducerStates::active);

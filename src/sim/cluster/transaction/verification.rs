@@ -26,7 +26,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// A client request that waits for verification by the coordinator.
 #[derive(Clone, Debug)]
-pub struct Verification {
+pub(crate) struct Verification {
     request: RequestId,
     at: BrokerIndex,
     since: SimTime,

@@ -16,7 +16,7 @@ use super::{Partition, Replica};
 
 /// Identifies a divergent tail within its partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LineId(u32);
+pub(crate) struct LineId(u32);
 
 /// A divergent tail: the batches that some replicas hold from offset `fork` on.
 #[derive(Clone, Debug)]
@@ -29,11 +29,11 @@ pub(super) struct Line {
 
 /// The effect of a leader change on the partition's log.
 #[derive(Clone, Debug, Default)]
-pub struct Switch {
+pub(crate) struct Switch {
     /// Truncated batches, in offset order.
-    pub gone: Vec<LogBatch>,
+    pub(crate) gone: Vec<LogBatch>,
     /// Batches restored from the new leader's tail.
-    pub back: Vec<LogBatch>,
+    pub(crate) back: Vec<LogBatch>,
 }
 
 impl Line {
@@ -59,7 +59,7 @@ impl Line {
 
 impl Partition {
     /// The remembered batches that a replica holds, oldest first.
-    pub fn batches_of(&self, replica: &Replica) -> Vec<LogBatch> {
+    pub(crate) fn batches_of(&self, replica: &Replica) -> Vec<LogBatch> {
         let shared: Vec<_> = self.log.batches().collect();
         let mut held: Vec<_> = up_to(&shared, self.shared_end(replica)).into();
         held.extend(self.line(replica).iter().flat_map(|line| &line.batches));
@@ -68,7 +68,7 @@ impl Partition {
 
     /// The offset up to which a replica's log matches the partition's.
     #[inline]
-    pub fn shared_end(&self, replica: &Replica) -> u64 {
+    pub(crate) fn shared_end(&self, replica: &Replica) -> u64 {
         match self.line(replica) {
             Some(line) => replica.end_offset.min(line.fork),
             None => replica.end_offset,
@@ -76,7 +76,7 @@ impl Partition {
     }
 
     /// Makes a new leader's replica the partition's log.
-    pub fn switch_to(&mut self, broker: BrokerIndex) -> Switch {
+    pub(crate) fn switch_to(&mut self, broker: BrokerIndex) -> Switch {
         let Some(replica) = self.replica(broker).copied() else {
             return Switch::default();
         };
@@ -188,7 +188,12 @@ impl Partition {
     }
 
     /// The end offset and bytes of a follower's fetch from this leader.
-    pub fn reach_at(&self, leader: BrokerIndex, offset: u64, limit_bytes: u64) -> (u64, u64) {
+    pub(crate) fn reach_at(
+        &self,
+        leader: BrokerIndex,
+        offset: u64,
+        limit_bytes: u64,
+    ) -> (u64, u64) {
         let Some(replica) = self.replica(leader) else {
             return (offset, 0);
         };
@@ -234,7 +239,7 @@ impl Partition {
 
     /// The offset to which a follower must truncate before it fetches from this leader; `None` if
     /// its log is a prefix of the leader's.
-    pub fn divergence(&self, leader: BrokerIndex, follower: BrokerIndex) -> Option<u64> {
+    pub(crate) fn divergence(&self, leader: BrokerIndex, follower: BrokerIndex) -> Option<u64> {
         let of_leader = self.replica(leader)?;
         let own = self.replica(follower)?;
         let common = self.common_end(of_leader, own);
@@ -277,7 +282,7 @@ impl Partition {
     }
 
     /// Truncates one replica at `offset`, and returns the number of records removed.
-    pub fn cut_replica(&mut self, broker: BrokerIndex, offset: u64) -> u64 {
+    pub(crate) fn cut_replica(&mut self, broker: BrokerIndex, offset: u64) -> u64 {
         let Some(replica) = self.replica_mut(broker) else {
             return 0;
         };
@@ -290,7 +295,7 @@ impl Partition {
     }
 
     /// The highest offset up to which any replica holds the partition's log.
-    pub fn longest_shared_end(&self) -> u64 {
+    pub(crate) fn longest_shared_end(&self) -> u64 {
         let ends = self.replicas.iter().map(|replica| self.shared_end(replica));
         ends.max().unwrap_or(0)
     }

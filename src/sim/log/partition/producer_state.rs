@@ -14,7 +14,7 @@ const BATCHES_RETAINED: usize = 5;
 /// The leader's state for one producer id (`ProducerStateEntry`).
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct ProducerState {
+pub(crate) struct ProducerState {
     producer_id: i64,
     /// When its last batch was appended.
     last_at: SimTime,
@@ -84,17 +84,17 @@ impl ProducerState {
     }
 
     /// Its id.
-    pub fn producer_id(&self) -> i64 {
+    pub(crate) fn producer_id(&self) -> i64 {
         self.producer_id
     }
 
     /// When its last batch was appended.
-    pub fn last_write(&self) -> SimTime {
+    pub(crate) fn last_write(&self) -> SimTime {
         self.last_at
     }
 
     /// Records the time of an append.
-    pub fn note_write(&mut self, now: SimTime) {
+    pub(crate) fn note_write(&mut self, now: SimTime) {
         self.last_at = now;
     }
 
@@ -105,7 +105,7 @@ impl ProducerState {
 
     /// Sequence of its last record, if a batch of this epoch is remembered.
     #[inline]
-    pub fn last_sequence(&self) -> Option<i32> {
+    pub(crate) fn last_sequence(&self) -> Option<i32> {
         self.last().map(|batch| batch.last_sequence)
     }
 
@@ -115,7 +115,7 @@ impl ProducerState {
     }
 
     /// Switches to `epoch`. If it differs, the retained batches are dropped.
-    pub fn move_to(&mut self, epoch: i16) {
+    pub(crate) fn move_to(&mut self, epoch: i16) {
         if self.epoch != epoch {
             self.epoch = epoch;
             self.count = 0;
@@ -216,7 +216,7 @@ fn last_sequence(part: &Part) -> i32 {
 
 /// The sequence `by` records on; sequences wrap from 2147483647 to 0 (`DefaultRecordBatch`).
 #[inline]
-pub fn next_sequence(sequence: i32, by: i32) -> i32 {
+pub(crate) fn next_sequence(sequence: i32, by: i32) -> i32 {
     if sequence > i32::MAX - by {
         by - (i32::MAX - sequence) - 1
     } else {

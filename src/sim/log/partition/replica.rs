@@ -9,23 +9,23 @@ use super::lines::LineId;
 
 /// One replica of a partition.
 #[derive(Clone, Copy, Debug)]
-pub struct Replica {
+pub(crate) struct Replica {
     /// The broker that hosts it.
     pub broker: BrokerIndex,
     /// Its log end offset.
-    pub end_offset: u64,
+    pub(crate) end_offset: u64,
     /// Its divergent tail, if it has records that the partition's log lacks.
     pub(super) line: Option<LineId>,
     /// The high watermark that it knows as a follower.
     pub high_watermark: u64,
     /// Its log end offset as the leader knows it; `None` before its first fetch.
-    pub known_end_offset: Option<u64>,
+    pub(crate) known_end_offset: Option<u64>,
     /// When it was last caught up with the leader (`lastCaughtUpTime`).
-    pub caught_up: SimTime,
+    pub(crate) caught_up: SimTime,
     /// Log end offset of the leader at its previous fetch, and when that was.
-    pub previous_fetch: (u64, SimTime),
+    pub(crate) previous_fetch: (u64, SimTime),
     /// Whether the partition is in its fetcher's list of those with new records.
-    pub fetch_pending: bool,
+    pub(crate) fetch_pending: bool,
     /// The leader that it fetches from.
     pub source: Source,
 }
@@ -70,13 +70,13 @@ pub enum Source {
 
 impl Source {
     /// Whether it fetches from this leader in this epoch, or is about to.
-    pub fn is_of(self, leader: BrokerIndex, epoch: u32) -> bool {
+    pub(crate) fn is_of(self, leader: BrokerIndex, epoch: u32) -> bool {
         matches!(self, Self::Joining(from, of) | Self::Fetching(from, of)
             if (from, of) == (leader, epoch))
     }
 
     /// Whether it fetches from this broker, or is about to.
-    pub fn is_from(self, leader: BrokerIndex) -> bool {
+    pub(crate) fn is_from(self, leader: BrokerIndex) -> bool {
         matches!(self, Self::Joining(from, _) | Self::Fetching(from, _) if from == leader)
     }
 }
@@ -106,7 +106,7 @@ impl Partition {
     }
 
     /// Whether a broker was removed from the assignment, but has not yet deleted its replica.
-    pub fn is_leaving(&self, broker: BrokerIndex) -> bool {
+    pub(crate) fn is_leaving(&self, broker: BrokerIndex) -> bool {
         self.leaving.contains(&broker)
     }
 
@@ -138,7 +138,7 @@ impl Partition {
     }
 
     /// Removes the replica that a broker has deleted.
-    pub fn delete_replica(&mut self, broker: BrokerIndex) {
+    pub(crate) fn delete_replica(&mut self, broker: BrokerIndex) {
         self.replicas.retain(|replica| replica.broker != broker);
         self.leaving.retain(|&other| other != broker);
     }

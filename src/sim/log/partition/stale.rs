@@ -16,7 +16,7 @@ use super::{Partition, Producers, Purgatory, Replica, Verdict};
 
 /// The state of a stale leader.
 #[derive(Clone, Debug)]
-pub struct StaleLeader {
+pub(crate) struct StaleLeader {
     /// The broker.
     pub broker: BrokerIndex,
     /// Its outdated leader epoch.
@@ -28,7 +28,7 @@ pub struct StaleLeader {
     /// The ISR that it had proposed, which may have been accepted, so it waits for these too.
     pending_isr: Vec<BrokerIndex>,
     /// acks=all requests that wait at it.
-    pub purgatory: Purgatory,
+    pub(crate) purgatory: Purgatory,
     /// Each replica's log end offset, as known from its fetches.
     known_ends: Vec<(BrokerIndex, Option<u64>)>,
     producers: Producers,
@@ -36,7 +36,7 @@ pub struct StaleLeader {
 
 impl StaleLeader {
     /// Whether as many replicas are in sync as a write needs.
-    pub fn has_enough(&self, min_isr: usize) -> bool {
+    pub(crate) fn has_enough(&self, min_isr: usize) -> bool {
         self.isr.len() >= min_isr
     }
 
@@ -56,7 +56,7 @@ impl StaleLeader {
 
 impl Partition {
     /// Ends the current leadership. The broker keeps its high watermark as a follower.
-    pub fn vacate(&mut self) {
+    pub(crate) fn vacate(&mut self) {
         let Some((broker, _)) = self.serving.take() else {
             return;
         };
@@ -68,7 +68,7 @@ impl Partition {
     }
 
     /// Turns the current leader into a stale leader, with a copy of its state.
-    pub fn depose(&mut self) {
+    pub(crate) fn depose(&mut self) {
         let Some((broker, epoch)) = self.serving else {
             return;
         };
@@ -88,7 +88,7 @@ impl Partition {
     }
 
     /// Removes and returns a stale leader that has learnt of its successor, or died.
-    pub fn step_down(&mut self, broker: BrokerIndex) -> Option<StaleLeader> {
+    pub(crate) fn step_down(&mut self, broker: BrokerIndex) -> Option<StaleLeader> {
         let index = self
             .stale
             .iter()
@@ -102,12 +102,12 @@ impl Partition {
 
     /// Whether this broker acts as leader, current or stale.
     #[inline]
-    pub fn leads(&self, broker: BrokerIndex) -> bool {
+    pub(crate) fn leads(&self, broker: BrokerIndex) -> bool {
         self.is_led_by(broker) || self.stale_leader(broker).is_some()
     }
 
     /// The epoch in which this broker acts as leader, current or stale.
-    pub fn leadership_of(&self, broker: BrokerIndex) -> Option<u32> {
+    pub(crate) fn leadership_of(&self, broker: BrokerIndex) -> Option<u32> {
         match self.serving {
             Some((leader, epoch)) if leader == broker => Some(epoch),
             _ => self.stale_leader(broker).map(|leader| leader.epoch),
@@ -115,12 +115,12 @@ impl Partition {
     }
 
     /// This broker's state as a stale leader, if it is one.
-    pub fn stale_leader(&self, broker: BrokerIndex) -> Option<&StaleLeader> {
+    pub(crate) fn stale_leader(&self, broker: BrokerIndex) -> Option<&StaleLeader> {
         self.stale.iter().find(|leader| leader.broker == broker)
     }
 
     /// The offset up to which consumers may read at this broker; `None` if it does not lead.
-    pub fn readable_end(&self, broker: BrokerIndex) -> Option<u64> {
+    pub(crate) fn readable_end(&self, broker: BrokerIndex) -> Option<u64> {
         if self.is_led_by(broker) {
             return Some(self.high_watermark);
         }
@@ -131,13 +131,13 @@ impl Partition {
 
     /// The high watermark at this leader, current or stale.
     #[inline]
-    pub fn high_watermark_at(&self, broker: BrokerIndex) -> u64 {
+    pub(crate) fn high_watermark_at(&self, broker: BrokerIndex) -> u64 {
         let stale = self.stale_leader(broker);
         stale.map_or(self.high_watermark, |leader| leader.high_watermark)
     }
 
     /// The `acks=all` requests that wait at this leader, current or stale.
-    pub fn purgatory_at(&mut self, broker: BrokerIndex) -> &mut Purgatory {
+    pub(crate) fn purgatory_at(&mut self, broker: BrokerIndex) -> &mut Purgatory {
         let stale = self.stale.iter_mut().find(|leader| leader.broker == broker);
         match stale {
             Some(leader) => &mut leader.purgatory,
@@ -147,7 +147,7 @@ impl Partition {
 
     /// Whether this leader knows of as many in-sync replicas as acks=all needs.
     #[inline]
-    pub fn has_enough_in_sync(&self, broker: BrokerIndex) -> bool {
+    pub(crate) fn has_enough_in_sync(&self, broker: BrokerIndex) -> bool {
         let min_isr = self.effective_min_isr();
         match self.stale_leader(broker) {
             Some(leader) => leader.has_enough(min_isr),
@@ -157,7 +157,7 @@ impl Partition {
 
     /// Validates a batch at a stale leader; `None` if the broker is not one.
     #[inline]
-    pub fn judge_stale(
+    pub(crate) fn judge_stale(
         &self,
         broker: BrokerIndex,
         producer: ProducerIndex,
@@ -168,7 +168,7 @@ impl Partition {
     }
 
     /// Appends a batch at a stale leader, and returns its base offset.
-    pub fn append_stale(
+    pub(crate) fn append_stale(
         &mut self,
         (at, now): (BrokerIndex, SimTime),
         producer: ProducerIndex,
@@ -194,7 +194,7 @@ impl Partition {
     }
 
     /// Records a follower's fetch at a stale leader. Returns whether its high watermark moved.
-    pub fn note_stale_fetch(&mut self, leader: BrokerIndex, follower: BrokerIndex) -> bool {
+    pub(crate) fn note_stale_fetch(&mut self, leader: BrokerIndex, follower: BrokerIndex) -> bool {
         let end_offset = self.replica_end(follower);
         if let Some(stale) = self.stale.iter_mut().find(|stale| stale.broker == leader) {
             stale.know(follower, end_offset);

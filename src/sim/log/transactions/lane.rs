@@ -11,14 +11,14 @@ pub struct Run {
     /// Its first offset.
     pub offset: u64,
     /// The number of offsets.
-    pub offsets: u64,
+    pub(crate) offsets: u64,
     /// Their contents.
     pub what: RunKind,
 }
 
 /// The contents of a run of offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RunKind {
+pub(crate) enum RunKind {
     /// Records outside of transactions, or too old to be told apart.
     Plain,
     /// Records of a transaction, with its outcome.
@@ -29,7 +29,7 @@ pub enum RunKind {
 
 impl Run {
     /// Offset after its last one.
-    pub fn end_offset(&self) -> u64 {
+    pub(crate) fn end_offset(&self) -> u64 {
         self.offset + self.offsets
     }
 }

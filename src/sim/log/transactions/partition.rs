@@ -31,17 +31,17 @@ impl Partition {
     }
 
     /// Whether a transactional batch needs verification by the coordinator.
-    pub fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
+    pub(crate) fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
         self.transactions_mut().begin_verification(part, version)
     }
 
     /// Records a successful verification.
-    pub fn end_verification(&mut self, producer_id: i64, guard: u64) {
+    pub(crate) fn end_verification(&mut self, producer_id: i64, guard: u64) {
         self.transactions_mut().end_verification(producer_id, guard);
     }
 
     /// Validates a transactional batch at the leader.
-    pub fn judge_in_transaction(&mut self, part: &Part, verifying: Verifying) -> Verdict {
+    pub(crate) fn judge_in_transaction(&mut self, part: &Part, verifying: Verifying) -> Verdict {
         if let Some(error) = self.judge_size(part) {
             return Verdict::Refuse(error);
         }
@@ -49,7 +49,7 @@ impl Partition {
     }
 
     /// Appends a transactional batch at the leader, and returns its base offset.
-    pub fn append_in_transaction(
+    pub(crate) fn append_in_transaction(
         &mut self,
         producer: ProducerIndex,
         part: &Part,
@@ -63,7 +63,7 @@ impl Partition {
     }
 
     /// Appends a marker at the leader, and returns its offset.
-    pub fn append_marker(
+    pub(crate) fn append_marker(
         &mut self,
         marker: Marker,
         version: TransactionVersion,
@@ -93,7 +93,7 @@ impl Partition {
 
     /// First offset that `read_committed` consumers may not read yet: the first of an open
     /// transaction, or of one whose marker is not replicated, or the high watermark.
-    pub fn last_stable_offset(&self) -> u64 {
+    pub(crate) fn last_stable_offset(&self) -> u64 {
         let unstable = self
             .transactions
             .as_ref()
@@ -103,7 +103,11 @@ impl Partition {
 
     /// The end offset that this isolation level may read at a broker; `None` unless it leads.
     #[inline]
-    pub fn readable_by(&self, broker: BrokerIndex, isolation: IsolationLevel) -> Option<u64> {
+    pub(crate) fn readable_by(
+        &self,
+        broker: BrokerIndex,
+        isolation: IsolationLevel,
+    ) -> Option<u64> {
         let end = self.readable_end(broker)?;
         Some(match isolation {
             IsolationLevel::ReadUncommitted => end,

@@ -22,11 +22,11 @@ use index::{Span, TransactionIndex};
 
 /// How many of the latest transactional batches and markers keep their sequence numbers and sizes.
 /// What consumers read does not depend on this limit.
-pub const ENTRIES_KEPT_MAX: usize = 50_000;
+pub(crate) const ENTRIES_KEPT_MAX: usize = 50_000;
 
 /// All transactional producers of one partition.
 #[derive(Clone, Debug, Default)]
-pub struct ProducerStates {
+pub(crate) struct ProducerStates {
     /// The state before the first of `entries`.
     base: States,
     base_end_offset: u64,
@@ -67,7 +67,7 @@ pub struct Marker {
     /// How the transaction ended.
     pub result: TransactionResult,
     /// The epoch of the coordinator that sent it.
-    pub coordinator_epoch: u32,
+    pub(crate) coordinator_epoch: u32,
     /// When it was written.
     pub at: SimTime,
 }
@@ -114,7 +114,7 @@ enum Stage {
 
 /// The precondition for appending a transactional batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Need {
+pub(crate) enum Need {
     /// None: its transaction is already open in this partition.
     Nothing,
     /// It must be rejected, because its epoch is old.
@@ -125,7 +125,7 @@ pub enum Need {
 
 /// The outcome of a record's transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub(crate) enum Fate {
     /// Its transaction is open.
     Open,
     /// Committed.
@@ -136,7 +136,7 @@ pub enum Fate {
 
 /// Whether batches outside of verified transactions are refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Verifying {
+pub(crate) enum Verifying {
     /// `transaction.partition.verification.enable`, and always in version 2.
     On,
     /// Verification is disabled.
@@ -165,7 +165,7 @@ impl ProducerStates {
     }
 
     /// Starts a verification if the batch needs one, and returns its precondition.
-    pub fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
+    pub(crate) fn begin_verification(&mut self, part: &Part, version: TransactionVersion) -> Need {
         let producer_id = part.producer_id;
         let epoch = part.epoch;
         if self.is_open(producer_id, epoch) {
@@ -195,7 +195,7 @@ impl ProducerStates {
     }
 
     /// Records a successful verification, unless a marker has invalidated its guard.
-    pub fn end_verification(&mut self, producer_id: i64, guard: u64) {
+    pub(crate) fn end_verification(&mut self, producer_id: i64, guard: u64) {
         if let Some(verification) = self.verifying.get_mut(&producer_id)
             && verification.guard == guard
         {
@@ -261,7 +261,7 @@ impl ProducerStates {
 
     /// Whether a marker may be written (`ProducerAppendInfo.checkProducerEpoch`,
     /// `checkCoordinatorEpoch`).
-    pub fn check_marker(
+    pub(crate) fn check_marker(
         &self,
         (producer_id, epoch): ProducerIdAndEpoch,
         coordinator_epoch: u32,
@@ -292,7 +292,7 @@ impl ProducerStates {
     }
 
     /// Records an appended marker.
-    pub fn append_marker(&mut self, marker: Marker, version: TransactionVersion) {
+    pub(crate) fn append_marker(&mut self, marker: Marker, version: TransactionVersion) {
         let (producer_id, epoch) = marker.producer;
         // Keep a verification for the next transaction, whose batches have the marker's epoch.
         let is_next = |known: &Verification| {
@@ -307,7 +307,7 @@ impl ProducerStates {
     }
 
     /// Replays a marker that was restored to the log.
-    pub fn recall_marker(&mut self, marker: Marker) {
+    pub(crate) fn recall_marker(&mut self, marker: Marker) {
         self.enter(Entry::Marker(marker));
     }
 
@@ -354,14 +354,14 @@ impl ProducerStates {
     }
 
     /// Forgets the ended transactions whose markers are below the high watermark.
-    pub fn settle(&mut self, high_watermark: u64) {
+    pub(crate) fn settle(&mut self, high_watermark: u64) {
         let is_unstable = |ended: &Ended| ended.marker_offset >= high_watermark;
         self.now.ended.retain(is_unstable);
     }
 
     /// First offset of a transaction that is open, or whose marker is not below the high watermark.
     #[inline]
-    pub fn first_unstable_offset(&self, high_watermark: u64) -> Option<u64> {
+    pub(crate) fn first_unstable_offset(&self, high_watermark: u64) -> Option<u64> {
         let open = self.now.producers.values();
         let open = open.filter_map(|state| state.open_since);
         let ended = self.now.ended.iter();
@@ -400,7 +400,7 @@ impl ProducerStates {
     }
 
     /// The marker at an offset.
-    pub fn marker_at(&self, offset: u64) -> Option<Marker> {
+    pub(crate) fn marker_at(&self, offset: u64) -> Option<Marker> {
         match self.span_at(offset)? {
             Span::Marker(marker) => Some(*marker),
             Span::Records(..) => None,
@@ -409,7 +409,7 @@ impl ProducerStates {
 
     /// The producer and transaction outcome of the record at an offset; `None` if it is not
     /// transactional.
-    pub fn fate(&self, offset: u64) -> Option<(ProducerIdAndEpoch, Fate)> {
+    pub(crate) fn fate(&self, offset: u64) -> Option<(ProducerIdAndEpoch, Fate)> {
         let Span::Records(_, producer) = *self.span_at(offset)? else {
             return None;
         };
@@ -433,7 +433,7 @@ impl ProducerStates {
     }
 
     /// The kept transactional batches and markers, newest first.
-    pub fn entries_from_last(&self) -> impl Iterator<Item = TransactionalEntry> + '_ {
+    pub(crate) fn entries_from_last(&self) -> impl Iterator<Item = TransactionalEntry> + '_ {
         self.entries.iter().rev().map(Entry::view)
     }
 
@@ -486,7 +486,7 @@ impl ProducerStates {
 
 /// The records that a consumer must skip.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Hide {
+pub(crate) enum Hide {
     /// Markers (`read_uncommitted`).
     Markers,
     /// Markers and aborted records (`read_committed`).

@@ -16,7 +16,7 @@ use crate::sim::time::SimTime;
 
 impl Application {
     /// A thread was given the memory that it waited for.
-    pub fn on_memory(&mut self, ctx: &mut Context<'_>, waiter: &Waiter) {
+    pub(crate) fn on_memory(&mut self, ctx: &mut Context<'_>, waiter: &Waiter) {
         let thread_index = waiter.thread as usize;
         self.unblock(ctx, thread_index);
         if let Some(call) = &mut self.threads[thread_index].call {
@@ -25,7 +25,7 @@ impl Application {
     }
 
     /// Rechecks the threads that wait for metadata, after an update.
-    pub fn on_metadata(&mut self, ctx: &mut Context<'_>, client: &mut Client) {
+    pub(crate) fn on_metadata(&mut self, ctx: &mut Context<'_>, client: &mut Client) {
         for thread_index in 0..self.threads.len() {
             let thread = &self.threads[thread_index];
             let Waiting::Blocked {
@@ -55,7 +55,7 @@ impl Application {
     }
 
     /// Wakes the threads whose acknowledgements, `flush()` or `close()` have completed.
-    pub fn on_completed<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
+    pub(crate) fn on_completed<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         for thread_index in 0..self.threads.len() {
             let Waiting::Blocked { on, since, .. } = self.threads[thread_index].waiting else {
                 continue;
@@ -95,7 +95,12 @@ impl Application {
     }
 
     /// Handles records that failed with their batch. The load's first thread may resend them.
-    pub fn on_failed(&mut self, ctx: &mut Context<'_>, record: &PendingRecord, records: u32) {
+    pub(crate) fn on_failed(
+        &mut self,
+        ctx: &mut Context<'_>,
+        record: &PendingRecord,
+        records: u32,
+    ) {
         self.note_failed_send(ctx.now, record.topic);
         self.spoil_transaction(ctx);
         let of_topic = |thread: &Thread| {

@@ -19,7 +19,7 @@ use crate::sim::time::SimTime;
 
 /// The transactions of all loads of one application.
 #[derive(Clone, Copy, Debug)]
-pub struct TransactionLoop {
+pub(crate) struct TransactionLoop {
     config: LoadTransaction,
     pub(super) phase: Phase,
 }

@@ -16,7 +16,7 @@ const FULL_QUEUE_PAUSE: SimSpan = SimSpan::from_millis(10);
 
 impl Application {
     /// Serves queued delivery reports if a thread is polling, or else schedules the poller.
-    pub fn on_reports<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
+    pub(crate) fn on_reports<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         let loads = &self.loads;
         let polls = |thread: &Thread| thread.is_polling() || is_done_and_polls(thread, loads);
         if !self.threads.iter().any(polls) {
@@ -33,7 +33,7 @@ impl Application {
     }
 
     /// Wakes the threads that are blocked on a full queue.
-    pub fn on_queue_space(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn on_queue_space(&mut self, ctx: &mut Context<'_>) {
         for thread_index in 0..self.threads.len() {
             if self.threads[thread_index].waiting.blocked_on() == Some(BlockedOn::Room) {
                 self.unblock(ctx, thread_index);

@@ -9,12 +9,12 @@ use crate::sim::workload::replay::Replayed;
 
 impl Application {
     /// Records that a load has read and not sent.
-    pub fn inbox_records(&self, load: usize) -> usize {
+    pub(crate) fn inbox_records(&self, load: usize) -> usize {
         self.loads.get(load).map_or(0, |load| load.inbox.len())
     }
 
     /// Queues fetched records for a load, and wakes its idle threads.
-    pub fn on_replayed(&mut self, now: SimTime, load: usize, records: Vec<Replayed>) {
+    pub(crate) fn on_replayed(&mut self, now: SimTime, load: usize, records: Vec<Replayed>) {
         let Some(state) = self.loads.get_mut(load) else {
             return;
         };

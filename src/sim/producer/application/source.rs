@@ -56,7 +56,13 @@ pub fn signal(ctx: &mut Context<'_>, producer: ProducerIndex, signal: Signal) {
 
 impl Application {
     /// `poll()` returned.
-    pub fn on_work(&mut self, now: SimTime, group: GroupIndex, work: Work, records: Vec<Replayed>) {
+    pub(crate) fn on_work(
+        &mut self,
+        now: SimTime,
+        group: GroupIndex,
+        work: Work,
+        records: Vec<Replayed>,
+    ) {
         let Some(source) = &mut self.source else {
             return;
         };

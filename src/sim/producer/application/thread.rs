@@ -17,9 +17,9 @@ use crate::sim::workload::{KeyHash, KeySource, KeyTable, Pace, Step};
 /// One thread.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Thread {
+pub(crate) struct Thread {
     /// When it next makes a call, times out, or emits `ThreadBlocked`.
-    pub next_at: SimTime,
+    pub(crate) next_at: SimTime,
     /// The index of its load; `None` for the script's thread.
     pub load: Option<usize>,
     /// Its number within the load.
@@ -27,25 +27,25 @@ pub struct Thread {
     /// What it waits for.
     pub waiting: Waiting,
     /// When the next record of an open-loop load arrives.
-    pub arrives_at: SimTime,
+    pub(crate) arrives_at: SimTime,
     /// The record that it is sending or about to send.
-    pub pending_record: Option<PendingRecord>,
+    pub(crate) pending_record: Option<PendingRecord>,
     /// The `send()` call in progress.
     pub call: Option<SendCall>,
     /// Records to send before new ones: spilled, or failed and to be sent again.
-    pub backlog: VecDeque<PendingRecord>,
+    pub(crate) backlog: VecDeque<PendingRecord>,
     /// Whether `pending_record` came from the backlog.
-    pub from_backlog: bool,
+    pub(crate) from_backlog: bool,
     /// Whether the backlog may be tried: a send succeeded since the last refusal.
-    pub backlog_open: bool,
+    pub(crate) backlog_open: bool,
     /// Records whose acknowledgements it will wait for.
-    pub awaited: Vec<Receipt>,
+    pub(crate) awaited: Vec<Receipt>,
     /// Records since it last waited for acknowledgements.
-    pub since_await: u32,
+    pub(crate) since_await: u32,
     /// Calls of `produce()` since it last called `poll()`.
     pub calls: u32,
     /// The index of the script's next call.
-    pub next_call: usize,
+    pub(crate) next_call: usize,
     pub(in crate::sim::producer) keys: KeySource,
     pub(super) value_draws: Stream,
     arrival_draws: Stream,
@@ -56,28 +56,28 @@ pub struct Thread {
 
 /// A record that the application has generated and the client has not yet accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PendingRecord {
+pub(crate) struct PendingRecord {
     /// The destination topic.
     pub topic: TopicIndex,
     /// How its partition is found.
-    pub route: Route,
+    pub(crate) route: Route,
     /// Key, value and headers, in bytes.
-    pub payload: u32,
+    pub(crate) payload: u32,
     /// The value alone, in bytes.
     pub value: u32,
     /// The index of its key in the load's key table.
     pub key: Option<u32>,
     /// Whether the thread waits for this record's acknowledgement.
-    pub await_ack: bool,
+    pub(crate) await_ack: bool,
     /// The partition and ordinal of the failed record that this one resends.
     pub before: Option<(PartitionIndex, u64)>,
     /// When `send()` was first called with it; [`SimTime::NEVER`] until then.
-    pub called: SimTime,
+    pub(crate) called: SimTime,
 }
 
 /// What a thread waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Waiting {
+pub(crate) enum Waiting {
     /// Not blocked: the thread runs, or waits for its next record to be due.
     Working,
     /// Blocked in a client call.
@@ -112,7 +112,7 @@ impl Waiting {
 
 /// Whether a `ThreadBlocked` fact was emitted for a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BlockReported {
+pub(crate) enum BlockReported {
     /// Not yet. Short waits are not reported.
     No,
     /// Emitted, so `ThreadUnblocked` must follow.
@@ -121,7 +121,7 @@ pub enum BlockReported {
 
 impl Thread {
     /// A thread of a generated load.
-    pub fn of_load(
+    pub(crate) fn of_load(
         load: usize,
         keys: KeySource,
         (seed, major, minor): (u64, u32, u16),
@@ -151,7 +151,7 @@ impl Thread {
     }
 
     /// The thread of a script.
-    pub fn of_script(seed: u64, me: ProducerIndex) -> Self {
+    pub(crate) fn of_script(seed: u64, me: ProducerIndex) -> Self {
         let none = KeyConfig {
             keys: Vec::new(),
             choice: KeyChoice::Cycle,
@@ -171,7 +171,7 @@ impl Thread {
     }
 
     /// Whether `on` is a wait for buffer memory or queue space.
-    pub fn waits_for_space(&self, on: BlockedOn) -> bool {
+    pub(crate) fn waits_for_space(&self, on: BlockedOn) -> bool {
         match on {
             BlockedOn::Memory { .. } | BlockedOn::Room => true,
             // A load polls only because its queue is full; a script polls by choice.
@@ -181,7 +181,7 @@ impl Thread {
     }
 
     /// Whether it is in a call that serves delivery reports as they come.
-    pub fn is_polling(&self) -> bool {
+    pub(crate) fn is_polling(&self) -> bool {
         use BlockedOn as On;
         matches!(
             self.waiting,
@@ -198,7 +198,7 @@ impl Thread {
 
     /// Whether the thread is unblocked, with no current record and no backlog.
     #[inline]
-    pub fn is_plain(&self) -> bool {
+    pub(crate) fn is_plain(&self) -> bool {
         self.waiting == Waiting::Working && self.pending_record.is_none() && self.backlog.is_empty()
     }
 
@@ -212,7 +212,7 @@ impl Thread {
     }
 
     /// Ends the fast loop, and recomputes the next record's time if the rate changes before it.
-    pub fn end_loop(&mut self, pace: &Pace, step: Step, now: SimTime) {
+    pub(crate) fn end_loop(&mut self, pace: &Pace, step: Step, now: SimTime) {
         if self.next_at > step.until {
             // At rate 0 the interval is endless, so it cannot be subtracted.
             let sent_at = match self.next_at {
@@ -234,7 +234,12 @@ impl Thread {
 
     /// The moment one interval after `from`, across changes of the rate: the share of an interval
     /// that has passed at one rate counts at the next.
-    pub fn next_interval(&mut self, pace: &Pace, arrival: Arrival, from: SimTime) -> SimTime {
+    pub(crate) fn next_interval(
+        &mut self,
+        pace: &Pace,
+        arrival: Arrival,
+        from: SimTime,
+    ) -> SimTime {
         let mut at = from;
         // What is left of the interval, in parts of 2^32.
         let mut left = 1_u128 << 32;

@@ -34,7 +34,7 @@ impl Application {
     }
 
     /// Wakes the thread that is blocked in a transactional call, if the result is known.
-    pub fn on_transacted<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
+    pub(crate) fn on_transacted<C: Dialect>(&mut self, ctx: &mut Context<'_>, client: &mut C) {
         let mut threads = self.threads.iter().enumerate();
         let waits =
             threads.find_map(

@@ -20,9 +20,9 @@ use crate::sim::time::SimTime;
 
 /// All partitions' deques and their batches.
 #[derive(Clone, Debug, Default)]
-pub struct Accumulator {
+pub(crate) struct Accumulator {
     /// One for each partition that the client has metadata for.
-    pub queues: Vec<Queue>,
+    pub(crate) queues: Vec<Queue>,
     /// The queues that have a batch, queued or in flight.
     active: IndexSet,
     /// By queue: the fields that the sender scans.
@@ -38,7 +38,7 @@ pub struct Accumulator {
     /// The batches in them and in flight.
     pub batches: Batches,
     /// Computes the compressed size of batches.
-    pub compressor: Compressor,
+    pub(crate) compressor: Compressor,
 }
 
 /// A queue's open batch: all that most appends touch. [`Accumulator::settle`] copies its size to
@@ -70,13 +70,13 @@ impl Tail {
 /// The fields that decide whether a queue can be drained. They are stored compactly, because the
 /// sender scans them whenever it wakes.
 #[derive(Clone, Copy, Debug)]
-pub struct Front {
+pub(crate) struct Front {
     /// The first batch in its deque, or [`NO_BATCH`].
     head: BatchId,
     /// The partition's leader in the client's metadata.
     pub leader: Option<BrokerIndex>,
     /// With `max.in.flight.requests.per.connection` = 1: a batch is in flight.
-    pub is_muted: bool,
+    pub(crate) is_muted: bool,
 }
 
 impl Front {
@@ -88,7 +88,7 @@ impl Front {
 
     /// The first batch in its deque.
     #[inline]
-    pub fn head(&self) -> Option<BatchId> {
+    pub(crate) fn head(&self) -> Option<BatchId> {
         (self.head != NO_BATCH).then_some(self.head)
     }
 }
@@ -96,11 +96,11 @@ impl Front {
 /// The producer's state for one partition: one cache line for queued batches, one for sent ones.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Queue {
+pub(crate) struct Queue {
     /// Batches to be sent, head first.
-    pub deque: VecDeque<BatchId>,
+    pub(crate) deque: VecDeque<BatchId>,
     /// Ordinal of the next batch's first record.
-    pub next_ordinal: u64,
+    pub(crate) next_ordinal: u64,
     /// The partition that the batches are for.
     pub partition: PartitionIndex,
     /// The partition's number in its topic.
@@ -110,9 +110,9 @@ pub struct Queue {
     /// The partition's topic.
     pub topic: TopicIndex,
     /// Whether anything was ever produced to it: the deque exists.
-    pub is_used: bool,
+    pub(crate) is_used: bool,
     /// Batches sent at least once and not completed, in order of their sequences.
-    pub unfinished: VecDeque<BatchId>,
+    pub(crate) unfinished: VecDeque<BatchId>,
     /// The idempotent producer's sequence state.
     pub sequences: Sequences,
 }
@@ -121,15 +121,15 @@ const _: () = assert!(size_of::<Queue>() == 128, "two cache lines");
 
 /// `TxnPartitionEntry`.
 #[derive(Clone, Copy, Debug)]
-pub struct Sequences {
+pub(crate) struct Sequences {
     /// Producer id and epoch in use.
     pub producer_id: (i64, i16),
     /// Sequence of the next batch.
-    pub next: i32,
+    pub(crate) next: i32,
     /// Last acknowledged sequence; -1 for none.
-    pub last_acked: i32,
+    pub(crate) last_acked: i32,
     /// The sequence after an expired retry, until it is known whether the broker wrote that batch.
-    pub unresolved: Option<i32>,
+    pub(crate) unresolved: Option<i32>,
 }
 
 impl Sequences {
@@ -164,7 +164,7 @@ impl Queue {
 
 /// Whether a record fitted into its partition's open batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum AppendResult {
+pub(crate) enum AppendResult {
     /// The record was appended.
     Appended,
     /// The record was appended, and the batch is now full.
@@ -175,7 +175,7 @@ pub enum AppendResult {
 
 /// Whether a head batch may be sent, or when it may.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Readiness {
+pub(crate) enum Readiness {
     /// The batch may be sent now.
     Ready,
     /// When `linger.ms` ends, at this time on the client's clock.
@@ -186,7 +186,7 @@ pub enum Readiness {
 
 /// Whether `linger.ms` is overridden for every partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Urgency {
+pub(crate) enum Urgency {
     /// Batches fill or linger as usual.
     None,
     /// A thread waits for memory, a flush is in flight, or the client closes.
@@ -194,13 +194,13 @@ pub enum Urgency {
 }
 
 /// The delays that apply to a head batch.
-pub struct BatchDelays<'a> {
+pub(crate) struct BatchDelays<'a> {
     /// `linger.ms`.
     pub linger_ms: u64,
     /// Whether the linger is overridden.
-    pub urgency: Urgency,
+    pub(crate) urgency: Urgency,
     /// `retry.backoff.ms`, for a retried batch.
-    pub backoff: RetryBackoff<'a>,
+    pub(crate) backoff: RetryBackoff<'a>,
 }
 
 impl Accumulator {
@@ -219,7 +219,12 @@ impl Accumulator {
         reason = "the load loop is this, once for each record"
     )]
     #[inline(always)]
-    pub fn append_to_open(&mut self, queue: u32, record: RecordSize, now: SimTime) -> AppendResult {
+    pub(crate) fn append_to_open(
+        &mut self,
+        queue: u32,
+        record: RecordSize,
+        now: SimTime,
+    ) -> AppendResult {
         let tail = &mut self.tails[queue as usize];
         let delta = now.as_millis().wrapping_sub(tail.created_ms);
         if !tail.size.append(delta as i64, record) {
@@ -244,7 +249,7 @@ impl Accumulator {
 
     /// Appends to the open batch and returns its estimated growth in bytes. If the record does not
     /// fit, closes the batch and returns `None`.
-    pub fn try_append(&mut self, queue: u32, payload: u32, now: SimTime) -> Option<u32> {
+    pub(crate) fn try_append(&mut self, queue: u32, payload: u32, now: SimTime) -> Option<u32> {
         let before = self.tails[queue as usize].size.written();
         if self.append_to_open(queue, RecordSize::new(payload), now) == AppendResult::None {
             self.close_open(queue);
@@ -262,7 +267,7 @@ impl Accumulator {
     }
 
     /// Closes the queue's open batch, if any, to further appends.
-    pub fn close_open(&mut self, queue: u32) {
+    pub(crate) fn close_open(&mut self, queue: u32) {
         self.settle(queue);
         let tail = std::mem::replace(&mut self.tails[queue as usize], Tail::NONE);
         if tail.batch != NO_BATCH {
@@ -272,7 +277,7 @@ impl Accumulator {
 
     /// Copies the size of a queue's tail to its open batch.
     #[inline]
-    pub fn settle(&mut self, queue: u32) {
+    pub(crate) fn settle(&mut self, queue: u32) {
         let tail = self.tails[queue as usize];
         if tail.batch != NO_BATCH {
             let batch = self.batches.get_mut(tail.batch);
@@ -286,7 +291,7 @@ impl Accumulator {
     }
 
     /// Settles every open batch.
-    pub fn settle_all(&mut self) {
+    pub(crate) fn settle_all(&mut self) {
         for queue in self.active.rotated(0) {
             self.settle(queue);
         }
@@ -294,7 +299,7 @@ impl Accumulator {
 
     /// Records and bytes of a batch, open or not. With compression, the bytes are an estimate until
     /// it is first sent.
-    pub fn size_of(&self, id: BatchId) -> (u32, u32) {
+    pub(crate) fn size_of(&self, id: BatchId) -> (u32, u32) {
         let batch = self.batches.get(id);
         let tail = &self.tails[batch.queue as usize];
         if tail.batch == id {
@@ -321,7 +326,7 @@ impl Accumulator {
     }
 
     /// Adds the queue of a newly discovered partition.
-    pub fn add_queue(&mut self, queue: Queue) {
+    pub(crate) fn add_queue(&mut self, queue: Queue) {
         self.queues.push(queue);
         self.fronts.push(Front::NEW);
         self.tails.push(Tail::NONE);
@@ -334,18 +339,18 @@ impl Accumulator {
     }
 
     /// The fronts of all queues, by queue index.
-    pub fn fronts(&self) -> &[Front] {
+    pub(crate) fn fronts(&self) -> &[Front] {
         &self.fronts
     }
 
     /// A queue's head batch, leader and mute flag.
     #[inline]
-    pub fn front(&self, queue: u32) -> &Front {
+    pub(crate) fn front(&self, queue: u32) -> &Front {
         &self.fronts[queue as usize]
     }
 
     /// A queue's front, to change its leader or whether it is muted.
-    pub fn front_mut(&mut self, queue: u32) -> &mut Front {
+    pub(crate) fn front_mut(&mut self, queue: u32) -> &mut Front {
         &mut self.fronts[queue as usize]
     }
 
@@ -357,7 +362,7 @@ impl Accumulator {
 
     /// Opens a batch of `limit` bytes with its first record, which always fits, and returns its
     /// estimated size. The previous batch must be closed.
-    pub fn open_batch(&mut self, queue: u32, limit: u32, payload: u32, now: SimTime) -> u32 {
+    pub(crate) fn open_batch(&mut self, queue: u32, limit: u32, payload: u32, now: SimTime) -> u32 {
         self.extend_backlog(queue);
         let queue_index = queue;
         let queue = &mut self.queues[queue as usize];
@@ -383,13 +388,13 @@ impl Accumulator {
     }
 
     /// Whether the deque is empty or its last batch takes no more records.
-    pub fn is_last_batch_full(&self, queue: u32) -> bool {
+    pub(crate) fn is_last_batch_full(&self, queue: u32) -> bool {
         self.tails[queue as usize].size.is_full()
     }
 
     /// Whether a queue's head may be sent (`batchReady`).
     #[inline]
-    pub fn readiness(
+    pub(crate) fn readiness(
         &self,
         queue: u32,
         head: BatchId,
@@ -422,7 +427,7 @@ impl Accumulator {
     }
 
     /// Takes a queue's head for sending. A batch that was never sent is compressed now.
-    pub fn drain_head(&mut self, queue: u32, now: SimTime) -> Option<BatchId> {
+    pub(crate) fn drain_head(&mut self, queue: u32, now: SimTime) -> Option<BatchId> {
         let id = self.front(queue).head()?;
         if self.tails[queue as usize].batch == id {
             self.close_open(queue);
@@ -448,7 +453,7 @@ impl Accumulator {
     }
 
     /// Puts a batch back to be sent again: in order of sequences with idempotence, else in front.
-    pub fn reenqueue(&mut self, id: BatchId, now_ms: u64) {
+    pub(crate) fn reenqueue(&mut self, id: BatchId, now_ms: u64) {
         let batch = self.batches.get_mut(id);
         batch.attempts += 1;
         batch.last_attempt_ms = now_ms;
@@ -459,7 +464,7 @@ impl Accumulator {
 
     /// Puts a batch before all that were never sent: in order of sequences with idempotence
     /// (`insertInSequenceOrder`), else in front.
-    pub fn enqueue_before_new(&mut self, id: BatchId) {
+    pub(crate) fn enqueue_before_new(&mut self, id: BatchId) {
         let batch = self.batches.get(id);
         let sequence = batch.base_sequence;
         let queue_index = batch.queue;

@@ -118,7 +118,11 @@ impl Client {
     }
 
     /// `max.block.ms` is over for a thread that waits for metadata.
-    pub fn metadata_timed_out(&mut self, ctx: &mut Context<'_>, call: &SendCall) -> Arc<Exception> {
+    pub(crate) fn metadata_timed_out(
+        &mut self,
+        ctx: &mut Context<'_>,
+        call: &SendCall,
+    ) -> Arc<Exception> {
         let topic = &ctx.config.topics[call.topic.index()].name;
         let max_block_ms = self.settings.max_block_ms;
         let known = self.metadata.partitions(call.topic);
@@ -137,7 +141,11 @@ impl Client {
     }
 
     /// `max.block.ms` is over for a thread that waits for memory.
-    pub fn memory_timed_out(&mut self, ctx: &mut Context<'_>, call: &SendCall) -> Arc<Exception> {
+    pub(crate) fn memory_timed_out(
+        &mut self,
+        ctx: &mut Context<'_>,
+        call: &SendCall,
+    ) -> Arc<Exception> {
         let now_ms = ctx.now.as_millis();
         let waiter = self.pool.give_up(call.thread);
         if let Some(waiter) = waiter {
@@ -285,7 +293,7 @@ impl Client {
 
     /// Opens the next batch of a partition for a record whose partition is decided, if there is
     /// memory for it now.
-    pub fn open_at_once(&mut self, queue: u32, payload: u32, now: SimTime) -> AppendResult {
+    pub(crate) fn open_at_once(&mut self, queue: u32, payload: u32, now: SimTime) -> AppendResult {
         let size = self.settings.batch_size.max(upper_bound_estimate(payload));
         if !self.pool.allocate_at_once(u64::from(size)) {
             return AppendResult::None;
@@ -341,7 +349,7 @@ impl Client {
     }
 
     /// The partition that a call would go to, for facts; none while it is undecided.
-    pub fn partition_of(&self, call: &SendCall) -> Option<PartitionIndex> {
+    pub(crate) fn partition_of(&self, call: &SendCall) -> Option<PartitionIndex> {
         let queues = self.metadata.partitions(call.topic)?;
         let number = match (call.chosen, call.route) {
             (Some(number), _) | (None, Route::Partition(number)) => number,

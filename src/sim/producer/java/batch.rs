@@ -6,13 +6,13 @@ use crate::sim::runtime::pool::Pool;
 use crate::sim::time::SimTime;
 
 /// A batch's index in the slab.
-pub type BatchId = u32;
+pub(crate) type BatchId = u32;
 
 /// A batch from its first record to its completion. It has left the CPU cache by the time its
 /// response arrives, so the fields that completion reads share one cache line.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Batch {
+pub(crate) struct Batch {
     /// When its first record was appended.
     pub created: SimTime,
     /// When the sender last drained it.
@@ -39,7 +39,7 @@ pub struct Batch {
     /// Records, as far as settled.
     pub records: u32,
     /// How often it was re-queued.
-    pub attempts: u32,
+    pub(crate) attempts: u32,
     /// Epoch of the leader that it was last sent to.
     pub leader_epoch: u32,
     /// Whether it counts in the totals of its queue's backlog.
@@ -47,17 +47,17 @@ pub struct Batch {
     /// Ordinal of its first record in this partition.
     pub first_ordinal: u64,
     /// When it was created or last re-queued, on the client's clock.
-    pub last_attempt_ms: u64,
+    pub(crate) last_attempt_ms: u64,
     /// A number unique within the client, unlike a [`BatchId`], which is reused.
-    pub serial: u64,
+    pub(crate) serial: u64,
     /// The same, except that a part of a split batch has a new one.
-    pub own_serial: u64,
+    pub(crate) own_serial: u64,
     /// Payload of its largest record, as far as settled.
-    pub payload_max: u32,
+    pub(crate) payload_max: u32,
     /// Whether a retry has a newer leader, and so skips the backoff.
     pub leader: LeaderOfRetry,
     /// The `send()` times that differ from `created`.
-    pub send_times: SendTimes,
+    pub(crate) send_times: SendTimes,
 }
 
 const _: () = assert!(
@@ -76,7 +76,7 @@ pub enum Origin {
 
 /// Whether a retried batch goes to the same leader as its failed attempt (KIP-951).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LeaderOfRetry {
+pub(crate) enum LeaderOfRetry {
     /// The same leader: it waits for `retry.backoff.ms`.
     Same,
     /// A newer leader: it is sent at once.
@@ -103,18 +103,18 @@ pub enum Stage {
 
 impl Batch {
     /// Age on the client's clock.
-    pub fn age_ms(&self, now_ms: u64) -> u64 {
+    pub(crate) fn age_ms(&self, now_ms: u64) -> u64 {
         now_ms.saturating_sub(self.created_ms())
     }
 
     /// When its first record was appended, on the client's clock.
-    pub fn created_ms(&self) -> u64 {
+    pub(crate) fn created_ms(&self) -> u64 {
         self.created.as_millis()
     }
 
     /// Compressed divided by uncompressed record bytes (`MemoryRecordsBuilder.compressionRatio`).
     #[inline]
-    pub fn compression_ratio(&self) -> f32 {
+    pub(crate) fn compression_ratio(&self) -> f32 {
         let records = |bytes: u32| bytes.saturating_sub(BATCH_OVERHEAD) as f32;
         records(self.written) / records(self.plain).max(1.0)
     }
@@ -122,7 +122,7 @@ impl Batch {
 
 /// All batches of a client.
 #[derive(Clone, Debug, Default)]
-pub struct Batches {
+pub(crate) struct Batches {
     slots: Pool<Batch>,
     opened: u64,
     splits: u64,
@@ -165,7 +165,7 @@ impl Batches {
 
     /// Adds a part of a split batch. It keeps the original's serial and age, so a wait for the
     /// original covers all its parts.
-    pub fn open_part(&mut self, mut part: Batch) -> BatchId {
+    pub(crate) fn open_part(&mut self, mut part: Batch) -> BatchId {
         self.splits += 1;
         self.opened += 1;
         part.own_serial = self.opened;
@@ -205,7 +205,7 @@ impl Batches {
     }
 
     /// All batches in use, with their ids.
-    pub fn in_use(&self) -> impl Iterator<Item = (BatchId, &Batch)> {
+    pub(crate) fn in_use(&self) -> impl Iterator<Item = (BatchId, &Batch)> {
         self.slots.iter()
     }
 
@@ -218,12 +218,16 @@ impl Batches {
     }
 
     /// The serial of the newest batch.
-    pub fn newest(&self) -> u64 {
+    pub(crate) fn newest(&self) -> u64 {
         self.opened
     }
 
     /// Whether every batch up to and including this serial is complete.
-    pub fn are_complete_up_to(&self, serial: u64, serial_of: impl Fn(&Batch) -> u64) -> bool {
+    pub(crate) fn are_complete_up_to(
+        &self,
+        serial: u64,
+        serial_of: impl Fn(&Batch) -> u64,
+    ) -> bool {
         self.iter()
             .all(|batch| serial_of(batch) > serial || batch.stage == Stage::ExpiredInFlight)
     }

@@ -11,7 +11,7 @@ use crate::sim::time::SimTime;
 
 /// Accounting for `buffer.memory`, in bytes.
 #[derive(Clone, Debug)]
-pub struct BufferPool {
+pub(crate) struct BufferPool {
     total: u64,
     poolable: u64,
     free_buffers: u64,
@@ -21,13 +21,13 @@ pub struct BufferPool {
 
 /// A thread in `allocate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Waiter {
+pub(crate) struct Waiter {
     /// The index of the application thread.
     pub thread: u32,
     /// Bytes requested.
     pub size: u64,
     /// Bytes obtained so far.
-    pub accumulated: u64,
+    pub(crate) accumulated: u64,
     /// When the wait began.
     pub since: SimTime,
     /// The wait is recorded in metrics up to this time. Each wake-up records the sleep before it.
@@ -36,7 +36,7 @@ pub struct Waiter {
 
 /// The immediate result of `allocate`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Allocation {
+pub(crate) enum Allocation {
     /// The memory is allocated.
     Granted,
     /// Not enough: the thread now waits.
@@ -59,33 +59,33 @@ impl BufferPool {
     }
 
     /// `buffer.memory`.
-    pub fn total_bytes(&self) -> u64 {
+    pub(crate) fn total_bytes(&self) -> u64 {
         self.total
     }
 
     /// `buffer-available-bytes`.
-    pub fn available_bytes(&self) -> u64 {
+    pub(crate) fn available_bytes(&self) -> u64 {
         self.non_pooled + self.free_buffers * self.poolable
     }
 
     /// The size of a pooled buffer.
-    pub fn poolable_bytes(&self) -> u64 {
+    pub(crate) fn poolable_bytes(&self) -> u64 {
         self.poolable
     }
 
     /// Threads that wait, in order.
-    pub fn waiters(&self) -> impl ExactSizeIterator<Item = &Waiter> {
+    pub(crate) fn waiters(&self) -> impl ExactSizeIterator<Item = &Waiter> {
         self.waiters.iter()
     }
 
     /// Whether any thread waits, which overrides `linger.ms` for every partition.
     #[inline]
-    pub fn is_exhausted(&self) -> bool {
+    pub(crate) fn is_exhausted(&self) -> bool {
         !self.waiters.is_empty()
     }
 
     /// Takes `size` bytes if they are there.
-    pub fn allocate_at_once(&mut self, size: u64) -> bool {
+    pub(crate) fn allocate_at_once(&mut self, size: u64) -> bool {
         if size == self.poolable && self.free_buffers > 0 {
             self.free_buffers -= 1;
             return true;
@@ -100,7 +100,7 @@ impl BufferPool {
     }
 
     /// Takes `size` bytes, or joins the queue.
-    pub fn allocate(&mut self, thread: u32, size: u64, now: SimTime) -> Allocation {
+    pub(crate) fn allocate(&mut self, thread: u32, size: u64, now: SimTime) -> Allocation {
         if size > self.total {
             return Allocation::Impossible;
         }
@@ -121,7 +121,7 @@ impl BufferPool {
 
     /// Returns a batch's allocation to the pool. Call [`BufferPool::serve`] afterwards.
     #[inline]
-    pub fn deallocate(&mut self, size: u64) {
+    pub(crate) fn deallocate(&mut self, size: u64) {
         if size == self.poolable {
             self.free_buffers += 1;
         } else {
@@ -163,7 +163,7 @@ impl BufferPool {
     }
 
     /// Wakes the first waiter at `now`, and returns its sleep in nanoseconds.
-    pub fn note_wake_up(&mut self, now: SimTime) -> Option<u64> {
+    pub(crate) fn note_wake_up(&mut self, now: SimTime) -> Option<u64> {
         let waiter = self.waiters.front_mut()?;
         let slept = now.since(waiter.recorded).as_nanos();
         waiter.recorded = now;

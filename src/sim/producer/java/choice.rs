@@ -22,7 +22,7 @@ use crate::sim::workload::HashedKey;
 
 /// The per-topic state of a `partitioner.class`.
 #[derive(Clone, Debug)]
-pub enum ClassPartitioner {
+pub(crate) enum ClassPartitioner {
     /// Cycles through the partitions.
     RoundRobin(RoundRobin),
     /// Sticks until a new batch is needed.
@@ -66,7 +66,7 @@ impl Client {
     }
 
     /// Whether keyed records are partitioned by the default murmur2 hash.
-    pub fn keys_decide(&self) -> bool {
+    pub(crate) fn keys_decide(&self) -> bool {
         let partitioner = &self.settings.partitioner;
         partitioner.class.hashes_keys() && !partitioner.ignore_keys
     }

@@ -92,7 +92,7 @@ pub struct Client {
 
 /// Whether the last sender pass left batches that were due, or that a response may unblock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RemainingWork {
+pub(crate) enum RemainingWork {
     /// Any queued batches are only lingering.
     None,
     /// Such batches may remain.
@@ -101,16 +101,16 @@ pub enum RemainingWork {
 
 /// The partitions that one broker leads, according to the client's metadata.
 #[derive(Clone, Debug, Default)]
-pub struct LeaderPartitions {
+pub(crate) struct LeaderPartitions {
     /// Indexes of their queues.
-    pub queues: SmallVec<[u32; 4]>,
+    pub(crate) queues: SmallVec<[u32; 4]>,
     /// Where the next drain starts.
-    pub cursor: usize,
+    pub(crate) cursor: usize,
 }
 
 /// The client's random streams.
 #[derive(Clone, Debug)]
-pub struct Draws {
+pub(crate) struct Draws {
     pub(crate) retry_backoff: Stream,
     pub(crate) reconnect: Stream,
     pub(crate) least_loaded_node: Stream,
@@ -118,7 +118,7 @@ pub struct Draws {
 
 /// A notification for application threads.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Wakeup {
+pub(crate) enum Wakeup {
     /// A thread has its memory.
     Memory(Waiter),
     /// Metadata changed.

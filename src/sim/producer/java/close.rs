@@ -28,12 +28,12 @@ impl Client {
         }
     }
 
-    pub fn is_closing(&self) -> bool {
+    pub(crate) fn is_closing(&self) -> bool {
         self.closing != Closing::No
     }
 
     /// Fails the remaining batches when `close(timeout)` expires.
-    pub fn close_forcefully(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn close_forcefully(&mut self, ctx: &mut Context<'_>) {
         self.finish_callbacks(ctx);
         let reason = Exception::shared(ExceptionClass::Kafka, message::CLOSED_FORCEFULLY);
         self.abort_batches(ctx, &reason, Abort::All);
@@ -43,7 +43,7 @@ impl Client {
     }
 
     /// Handles process death: the kernel closes the sockets, and responses are discarded.
-    pub fn hang_up(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn hang_up(&mut self, ctx: &mut Context<'_>) {
         self.connections.hang_up(ctx);
         if let Some(id) = self.completing.take() {
             ctx.requests.release(id);
@@ -57,7 +57,7 @@ impl Client {
 
 impl Connections {
     /// Continues an earlier client's connection generations, so its messages count as stale.
-    pub fn go_on_counting_from(&mut self, earlier: &Self) {
+    pub(crate) fn go_on_counting_from(&mut self, earlier: &Self) {
         for (slot, connection) in earlier.iter() {
             self.get_mut(slot).generation = connection.generation;
         }
@@ -66,7 +66,7 @@ impl Connections {
 
 impl Application {
     /// Counts at `now`, unfinished waits included.
-    pub fn counts_at(&self, now: SimTime) -> AppCounts {
+    pub(crate) fn counts_at(&self, now: SimTime) -> AppCounts {
         let mut counts = self.counts;
         for thread in &self.threads {
             counts.add_wait(thread, self.limit, now);
@@ -75,7 +75,7 @@ impl Application {
     }
 
     /// Threads stop until there is another client.
-    pub fn wait_for_new_client(&mut self, ctx: &Context<'_>) {
+    pub(crate) fn wait_for_new_client(&mut self, ctx: &Context<'_>) {
         for thread in &mut self.threads {
             if thread.waiting == Waiting::Done {
                 continue;
@@ -87,7 +87,7 @@ impl Application {
     }
 
     /// Cancels calls into the previous client. Their records are sent through the new one.
-    pub fn forget_calls(&mut self, ctx: &Context<'_>) {
+    pub(crate) fn forget_calls(&mut self, ctx: &Context<'_>) {
         self.renew_transactions();
         for thread in &mut self.threads {
             thread.call = None;
@@ -100,7 +100,7 @@ impl Application {
     }
 
     /// Rehashes the key tables and waiting records for a new client, whose partitioner may differ.
-    pub fn hash_keys_by<C: Dialect>(&mut self, hash: KeyHash, client: &C) {
+    pub(crate) fn hash_keys_by<C: Dialect>(&mut self, hash: KeyHash, client: &C) {
         for load in &mut self.loads {
             let table = &load.keys.table;
             if table.hash != hash {

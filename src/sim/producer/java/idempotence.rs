@@ -9,18 +9,18 @@ use crate::sim::producer::java::batch::BatchId;
 
 /// The client's producer id, and pending epoch bumps.
 #[derive(Clone, Debug)]
-pub struct Idempotence {
+pub(crate) struct Idempotence {
     /// Whether the client has a producer id.
     pub state: ProducerIdState,
     /// Queues whose in-flight batches are renumbered under a bumped epoch.
-    pub rewrite: Vec<u32>,
+    pub(crate) rewrite: Vec<u32>,
     /// Queues with an expired retry whose outcome is unknown.
     unresolved: Vec<u32>,
 }
 
 /// Whether there is a producer id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ProducerIdState {
+pub(crate) enum ProducerIdState {
     /// `enable.idempotence=false`.
     Off,
     /// None yet: no data is sent.
@@ -42,7 +42,7 @@ pub enum ProducerIdState {
 
 /// Whether a head batch may be drained now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Gate {
+pub(crate) enum Gate {
     /// The batch may be drained.
     Open,
     /// No, and the node's drain pass ends here.
@@ -70,7 +70,7 @@ impl Idempotence {
     }
 
     /// Whether the producer id state allows Produce requests.
-    pub fn lets_data_pass(&self) -> bool {
+    pub(crate) fn lets_data_pass(&self) -> bool {
         matches!(
             self.state,
             ProducerIdState::Off | ProducerIdState::Ready { .. }
@@ -78,7 +78,7 @@ impl Idempotence {
     }
 
     /// Whether the next sender pass has no producer id or sequence work to do.
-    pub fn is_at_rest(&self) -> bool {
+    pub(crate) fn is_at_rest(&self) -> bool {
         self.lets_data_pass() && self.rewrite.is_empty() && self.unresolved.is_empty()
     }
 
@@ -107,7 +107,7 @@ impl Idempotence {
     }
 
     /// Gives a batch its sequence, when it is drained for the first time.
-    pub fn assign(&self, accumulator: &mut Accumulator, id: BatchId) {
+    pub(crate) fn assign(&self, accumulator: &mut Accumulator, id: BatchId) {
         let ProducerIdState::Ready { producer_id, epoch } = self.state else {
             return;
         };
@@ -126,7 +126,7 @@ impl Idempotence {
     }
 
     /// Asks for a bumped epoch because of this queue; it happens at the sender's next turn.
-    pub fn request_bump(&mut self, queue: u32) {
+    pub(crate) fn request_bump(&mut self, queue: u32) {
         let is_alive = self.is_on() && self.state != ProducerIdState::Failed;
         if is_alive && !self.rewrite.contains(&queue) {
             self.rewrite.push(queue);
@@ -134,7 +134,7 @@ impl Idempotence {
     }
 
     /// Bumps the epoch if requested, renumbering in-flight batches from 0. Returns whether it did.
-    pub fn bump(&mut self, accumulator: &mut Accumulator) -> bool {
+    pub(crate) fn bump(&mut self, accumulator: &mut Accumulator) -> bool {
         let ProducerIdState::Ready { producer_id, epoch } = &mut self.state else {
             return false;
         };
@@ -161,12 +161,12 @@ impl Idempotence {
     }
 
     /// Adopts the id and epoch that the coordinator assigned.
-    pub fn adopt(&mut self, (producer_id, epoch): ProducerIdAndEpoch) {
+    pub(crate) fn adopt(&mut self, (producer_id, epoch): ProducerIdAndEpoch) {
         self.state = ProducerIdState::Ready { producer_id, epoch };
     }
 
     /// Forgets unresolved sequences (`resetSequenceNumbers`).
-    pub fn reset_sequences(&mut self, accumulator: &mut Accumulator) {
+    pub(crate) fn reset_sequences(&mut self, accumulator: &mut Accumulator) {
         for queue_index in std::mem::take(&mut self.unresolved) {
             accumulator.queues[queue_index as usize]
                 .sequences
@@ -176,7 +176,7 @@ impl Idempotence {
 
     /// Lowers the sequences of the batches after a failed transactional batch
     /// (`adjustSequencesDueToFailedBatch`).
-    pub fn close_gap(accumulator: &mut Accumulator, queue: u32, failed: (i32, u32)) {
+    pub(crate) fn close_gap(accumulator: &mut Accumulator, queue: u32, failed: (i32, u32)) {
         let base = failed.0;
         let records = failed.1 as i32;
         let unfinished = accumulator.queues[queue as usize].unfinished.clone();
@@ -204,7 +204,7 @@ impl Idempotence {
     }
 
     /// Resolves sequences in a transaction. Returns whether any cannot be resolved.
-    pub fn resolve_in_transaction(&mut self, accumulator: &mut Accumulator) -> bool {
+    pub(crate) fn resolve_in_transaction(&mut self, accumulator: &mut Accumulator) -> bool {
         !self.lost(accumulator).is_empty()
     }
 
@@ -233,7 +233,7 @@ impl Idempotence {
     }
 
     /// Marks the outcome of an expired retry as unknown (`markSequenceUnresolved`).
-    pub fn leave_unresolved(&mut self, accumulator: &mut Accumulator, id: BatchId) {
+    pub(crate) fn leave_unresolved(&mut self, accumulator: &mut Accumulator, id: BatchId) {
         let batch = accumulator.batches.get(id);
         let next = next_sequence(batch.base_sequence, batch.records as i32);
         let sequences = &mut accumulator.queues[batch.queue as usize].sequences;

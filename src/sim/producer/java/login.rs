@@ -18,7 +18,7 @@ use crate::sim::view::ConnectionState;
 
 impl Client {
     /// Starts the handshake once TCP is established.
-    pub fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
+    pub(crate) fn on_accepted(&mut self, ctx: &mut Context<'_>, slot: Slot) {
         if self.connections.get(slot).state == ConnectionState::Connecting {
             self.shake_hands(ctx, slot);
         }

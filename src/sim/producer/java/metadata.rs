@@ -12,16 +12,16 @@ use std::sync::Arc;
 
 /// A client's metadata.
 #[derive(Clone, Debug)]
-pub struct ClientMetadata {
+pub(crate) struct ClientMetadata {
     topics: Sparse<TopicState>,
     /// Brokers from the last response; none means that bootstrap addresses are used.
-    pub nodes: Vec<BrokerIndex>,
+    pub(crate) nodes: Vec<BrokerIndex>,
     /// By broker: its rack relative to the client's, from the last response that listed it.
     standings: Vec<RackLocality>,
     /// Incremented by every update.
     pub version: u64,
     /// Last successful full update (milliseconds of the client's clock).
-    pub last_success_ms: Option<u64>,
+    pub(crate) last_success_ms: Option<u64>,
     pending: Pending,
     not_before_ms: u64,
     /// When the present backoff began, and its exponent.
@@ -31,33 +31,33 @@ pub struct ClientMetadata {
     /// When `version` last grew.
     updated_ms: u64,
     /// Since when an update has been due without success, or the latest rebootstrap.
-    pub attempt_started_ms: Option<u64>,
+    pub(crate) attempt_started_ms: Option<u64>,
     /// Whether a Metadata request is in flight.
     pub in_flight: InFlightUpdate,
     /// Thrown to the next call that waits for metadata (`Metadata.fatalError`).
-    pub authentication_error: Option<Arc<Exception>>,
+    pub(crate) authentication_error: Option<Arc<Exception>>,
 }
 
 /// A topic as the client sees it.
 #[derive(Clone, Debug, Default)]
-pub struct TopicState {
+pub(crate) struct TopicState {
     /// When the application last used it; `None` if unused or dropped as idle.
     used_ms: Option<u64>,
     /// Not fetched yet, so a partial update suffices.
     is_new: bool,
     /// By partition number: the index of its queue in the accumulator.
-    pub queues: Vec<u32>,
+    pub(crate) queues: Vec<u32>,
     /// Whether `queues` is valid. A rebootstrap clears this.
-    pub is_known: bool,
+    pub(crate) is_known: bool,
     /// How often a topic of its name was deleted, as far as the client has heard.
-    pub deletions: u32,
+    pub(crate) deletions: u32,
     /// When a response last said that the client may not describe it.
-    pub denied_at: SimTime,
+    pub(crate) denied_at: SimTime,
 }
 
 /// A broker's rack relative to the client's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RackLocality {
+pub(crate) enum RackLocality {
     /// One of the two has no rack, or the broker is not known.
     Unknown,
     /// In the client's own rack.
@@ -87,7 +87,7 @@ enum Pending {
 
 /// The kind of Metadata request in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum InFlightUpdate {
+pub(crate) enum InFlightUpdate {
     /// None.
     None,
     /// One that lists new topics only.
@@ -132,7 +132,7 @@ impl ClientMetadata {
 
     /// A topic, to learn its partitions.
     #[inline]
-    pub fn topic_mut(&mut self, topic: TopicIndex) -> &mut TopicState {
+    pub(crate) fn topic_mut(&mut self, topic: TopicIndex) -> &mut TopicState {
         &mut self.topics[topic.index()]
     }
 
@@ -144,12 +144,12 @@ impl ClientMetadata {
     }
 
     /// Whether a call that has waited for this topic since `started` gets an exception.
-    pub fn has_error_for(&self, topic: TopicIndex, started: SimTime) -> bool {
+    pub(crate) fn has_error_for(&self, topic: TopicIndex, started: SimTime) -> bool {
         self.authentication_error.is_some() || started < self.topic(topic).denied_at
     }
 
     /// Replaces the broker list with that of a response.
-    pub fn learn_nodes(&mut self, nodes: impl Iterator<Item = (BrokerIndex, RackLocality)>) {
+    pub(crate) fn learn_nodes(&mut self, nodes: impl Iterator<Item = (BrokerIndex, RackLocality)>) {
         self.nodes.clear();
         for (broker, rack_locality) in nodes {
             self.nodes.push(broker);
@@ -163,18 +163,18 @@ impl ClientMetadata {
 
     /// A broker's rack relative to the client's.
     #[inline]
-    pub fn rack_locality(&self, broker: BrokerIndex) -> RackLocality {
+    pub(crate) fn rack_locality(&self, broker: BrokerIndex) -> RackLocality {
         let known = self.standings.get(broker.index());
         known.copied().unwrap_or(RackLocality::Unknown)
     }
 
     /// How many topics are known.
-    pub fn topics_known(&self) -> u32 {
+    pub(crate) fn topics_known(&self) -> u32 {
         self.topics.iter().filter(|it| it.1.is_known).count() as u32
     }
 
     /// Renews a topic (`ProducerMetadata.add`): unknown ones are fetched at once.
-    pub fn touch(&mut self, topic: TopicIndex, now_ms: u64) {
+    pub(crate) fn touch(&mut self, topic: TopicIndex, now_ms: u64) {
         let state = &mut self.topics[topic.index()];
         let is_first = state.used_ms.replace(now_ms).is_none();
         if is_first && !state.is_known {
@@ -189,7 +189,7 @@ impl ClientMetadata {
     }
 
     /// A waiting `send()` renews its topic and asks for it, at first and after each update.
-    pub fn request_topic(&mut self, topic: TopicIndex) {
+    pub(crate) fn request_topic(&mut self, topic: TopicIndex) {
         let used_ms = self.topic(topic).used_ms.unwrap_or(0);
         self.touch(topic, used_ms.max(self.updated_ms));
         if self.topic(topic).is_new {
@@ -202,12 +202,12 @@ impl ClientMetadata {
     }
 
     /// Requests a full update, subject to the backoff.
-    pub fn request_update(&mut self) {
+    pub(crate) fn request_update(&mut self) {
         self.pending = Pending::Everything;
     }
 
     /// When the next update is due, on the client's clock.
-    pub fn due_ms(&self, settings: &MetadataSettings) -> u64 {
+    pub(crate) fn due_ms(&self, settings: &MetadataSettings) -> u64 {
         if self.in_flight != InFlightUpdate::None {
             return u64::MAX;
         }
@@ -225,7 +225,12 @@ impl ClientMetadata {
     ///
     /// An update can thus be due when a connection starts and not due when it is refused. That is
     /// no failed update, so the client goes on to the other nodes and then rebootstraps.
-    pub fn redraw_backoff(&mut self, now_ms: u64, backoff: ExponentialBackoff, draws: &mut Stream) {
+    pub(crate) fn redraw_backoff(
+        &mut self,
+        now_ms: u64,
+        backoff: ExponentialBackoff,
+        draws: &mut Stream,
+    ) {
         let is_wanted = self.pending != Pending::Nothing && self.in_flight == InFlightUpdate::None;
         let Some((since_ms, exponent)) = self.backoff.filter(|_| is_wanted) else {
             return;
@@ -238,7 +243,7 @@ impl ClientMetadata {
     }
 
     /// When updates will have failed for longer than the rebootstrap trigger.
-    pub fn rebootstrap_ms(&self, settings: &MetadataSettings) -> u64 {
+    pub(crate) fn rebootstrap_ms(&self, settings: &MetadataSettings) -> u64 {
         match (self.attempt_started_ms, settings.rebootstrap_trigger_ms) {
             (Some(started), Some(trigger))
                 if settings.recovery == RecoveryStrategy::Rebootstrap =>
@@ -250,7 +255,11 @@ impl ClientMetadata {
     }
 
     /// The topics that the next request lists.
-    pub fn begin_update(&mut self, now_ms: u64, settings: &MetadataSettings) -> Vec<TopicIndex> {
+    pub(crate) fn begin_update(
+        &mut self,
+        now_ms: u64,
+        settings: &MetadataSettings,
+    ) -> Vec<TopicIndex> {
         let age = now_ms.saturating_sub(self.last_success_ms.unwrap_or(0));
         let is_partial = self.pending == Pending::NewTopics && age < settings.max_age_ms;
         self.in_flight = if is_partial {
@@ -269,7 +278,7 @@ impl ClientMetadata {
     }
 
     /// Records a successful update, and starts the backoff.
-    pub fn end_update(
+    pub(crate) fn end_update(
         &mut self,
         (change, now_ms): (MetadataChange, u64),
         requested: &[TopicIndex],
@@ -306,7 +315,12 @@ impl ClientMetadata {
     }
 
     /// The request failed, or its connection did.
-    pub fn fail_update(&mut self, now_ms: u64, backoff: ExponentialBackoff, draws: &mut Stream) {
+    pub(crate) fn fail_update(
+        &mut self,
+        now_ms: u64,
+        backoff: ExponentialBackoff,
+        draws: &mut Stream,
+    ) {
         self.in_flight = InFlightUpdate::None;
         let wait = backoff.backoff_ms(self.failed_attempts, draws.bits32());
         self.backoff = Some((now_ms, self.failed_attempts));
@@ -317,7 +331,7 @@ impl ClientMetadata {
     }
 
     /// Back to the bootstrap addresses: cached topics are gone.
-    pub fn rebootstrap(&mut self, now_ms: u64) {
+    pub(crate) fn rebootstrap(&mut self, now_ms: u64) {
         self.nodes.clear();
         self.version += 1;
         self.updated_ms = now_ms;
@@ -330,7 +344,7 @@ impl ClientMetadata {
 
     /// Stops asking for topics that nobody used for `metadata.max.idle.ms`, and returns them. A
     /// topic stays until its first response (`ProducerMetadata.retainTopic`).
-    pub fn drop_idle(&mut self, now_ms: u64, max_idle_ms: u64) -> Vec<TopicIndex> {
+    pub(crate) fn drop_idle(&mut self, now_ms: u64, max_idle_ms: u64) -> Vec<TopicIndex> {
         let is_expired = |used_ms| now_ms.saturating_sub(used_ms) >= max_idle_ms;
         let idle: Vec<_> = self
             .topics
@@ -347,7 +361,7 @@ impl ClientMetadata {
 
 /// Whether a Metadata response changed what the client knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MetadataChange {
+pub(crate) enum MetadataChange {
     /// A newer leader epoch, or a topic seen for the first time.
     Newer,
     /// It was equivalent to the previous one.

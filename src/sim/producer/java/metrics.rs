@@ -17,7 +17,7 @@ use crate::sim::producer::java::batch::Batch;
 /// All sensors of one client.
 #[derive(Clone, Debug)]
 #[repr(C)]
-pub struct ClientMetrics {
+pub(crate) struct ClientMetrics {
     nodes: Vec<Option<Box<NodeMetrics>>>,
     topics: Sparse<Box<TopicMetrics>>,
     window: MetricWindow,
@@ -53,7 +53,7 @@ struct TransactionTimes {
 
 /// The batches of one topic in one request, which are recorded together.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Drained {
+pub(crate) struct Drained {
     /// Records in them.
     pub records: u64,
     bytes: Group,
@@ -176,12 +176,12 @@ impl ClientMetrics {
     }
 
     /// Records a thread's sleep in the buffer pool, which ends now.
-    pub fn pool_wait(&mut self, slept_ns: u64, now_ms: u64) {
+    pub(crate) fn pool_wait(&mut self, slept_ns: u64, now_ms: u64) {
         self.pool_wait.record(slept_ns as f64, now_ms);
     }
 
     /// `bufferpool-wait-ratio` including `unfinished_ns` of waits in progress, which Kafka omits.
-    pub fn true_wait_ratio(&self, unfinished_ns: u64, now_ms: u64) -> Option<f64> {
+    pub(crate) fn true_wait_ratio(&self, unfinished_ns: u64, now_ms: u64) -> Option<f64> {
         let mut waits = self.pool_wait.clone();
         if unfinished_ns > 0 {
             waits.record(unfinished_ns as f64, now_ms);
@@ -190,22 +190,22 @@ impl ClientMetrics {
     }
 
     /// Records a timed-out wait for buffer memory.
-    pub fn buffer_exhausted(&mut self, now_ms: u64) {
+    pub(crate) fn buffer_exhausted(&mut self, now_ms: u64) {
         self.buffer_exhausted.record(1.0, now_ms);
     }
 
     /// A successful blocking metadata wait.
-    pub fn metadata_wait(&mut self, waited_ns: u64) {
+    pub(crate) fn metadata_wait(&mut self, waited_ns: u64) {
         self.metadata_wait_ns += waited_ns;
     }
 
     /// A `flush()` returned.
-    pub fn flushed(&mut self, took_ns: u64) {
+    pub(crate) fn flushed(&mut self, took_ns: u64) {
         self.flush_time_ns += took_ns;
     }
 
     /// A transactional call succeeded.
-    pub fn transacted(&mut self, operation: AwaitedOperation, took_ns: u64) {
+    pub(crate) fn transacted(&mut self, operation: AwaitedOperation, took_ns: u64) {
         use AwaitedOperation as Op;
         *match operation {
             Op::InitProducerId => &mut self.transaction_ns.init,
@@ -216,12 +216,12 @@ impl ClientMetrics {
     }
 
     /// `send()` itself failed.
-    pub fn send_failed(&mut self, now_ms: u64) {
+    pub(crate) fn send_failed(&mut self, now_ms: u64) {
         self.record_error.record(1.0, now_ms);
     }
 
     /// Records `calls` failed `send()` calls at once.
-    pub fn sends_failed(&mut self, calls: u64, is_exhausted: bool, now_ms: u64) {
+    pub(crate) fn sends_failed(&mut self, calls: u64, is_exhausted: bool, now_ms: u64) {
         let failures = Group {
             events: calls,
             sum: calls as f64,
@@ -234,7 +234,7 @@ impl ClientMetrics {
     }
 
     /// Batches of one topic were put into a request.
-    pub fn drained(&mut self, topic: usize, drained: &Drained, now_ms: u64) {
+    pub(crate) fn drained(&mut self, topic: usize, drained: &Drained, now_ms: u64) {
         if drained.records == 0 {
             return;
         }
@@ -257,7 +257,7 @@ impl ClientMetrics {
 
     /// Records the record count of one node's drain, which may be 0.
     #[inline]
-    pub fn node_drained(&mut self, records: u64, now_ms: u64) {
+    pub(crate) fn node_drained(&mut self, records: u64, now_ms: u64) {
         self.records_per_request.record(records as f64, now_ms);
         if records > 0 {
             self.record_send.record(records as f64, now_ms);
@@ -265,7 +265,7 @@ impl ClientMetrics {
     }
 
     /// Records a batch retry.
-    pub fn batch_retried(&mut self, topic: usize, records: u32, now_ms: u64) {
+    pub(crate) fn batch_retried(&mut self, topic: usize, records: u32, now_ms: u64) {
         self.record_retry.record(f64::from(records), now_ms);
         if let Some(topic) = self.topics.get_mut(topic) {
             topic.record_retry.record(f64::from(records), now_ms);
@@ -273,12 +273,12 @@ impl ClientMetrics {
     }
 
     /// Records the split of an oversized batch.
-    pub fn batch_split(&mut self, now_ms: u64) {
+    pub(crate) fn batch_split(&mut self, now_ms: u64) {
         self.batch_split.record(1.0, now_ms);
     }
 
     /// A batch failed.
-    pub fn batch_failed(&mut self, topic: usize, records: u32, now_ms: u64) {
+    pub(crate) fn batch_failed(&mut self, topic: usize, records: u32, now_ms: u64) {
         self.record_error.record(f64::from(records), now_ms);
         if let Some(topic) = self.topics.get_mut(topic) {
             topic.record_error.record(f64::from(records), now_ms);
@@ -286,18 +286,18 @@ impl ClientMetrics {
     }
 
     /// A connection was opened.
-    pub fn connection_opened(&mut self, now_ms: u64) {
+    pub(crate) fn connection_opened(&mut self, now_ms: u64) {
         self.connection_creation.record(1.0, now_ms);
     }
 
     /// A connection was closed.
-    pub fn connection_closed(&mut self, now_ms: u64) {
+    pub(crate) fn connection_closed(&mut self, now_ms: u64) {
         self.connection_close.record(1.0, now_ms);
     }
 
     /// Records a request sent to a node.
     #[inline]
-    pub fn request_sent(&mut self, slot: usize, bytes: u32, now_ms: u64) {
+    pub(crate) fn request_sent(&mut self, slot: usize, bytes: u32, now_ms: u64) {
         self.wire.sent.record(f64::from(bytes), now_ms);
         let window = self.window;
         let node = self.nodes[slot].get_or_insert_with(|| Box::new(NodeMetrics::new(window)));
@@ -306,7 +306,7 @@ impl ClientMetrics {
 
     /// A response came from a node, with the throttle time that it carries.
     #[inline]
-    pub fn response_received(
+    pub(crate) fn response_received(
         &mut self,
         slot: usize,
         (bytes, throttle_ms): (u32, u32),
@@ -321,7 +321,7 @@ impl ClientMetrics {
 
     /// Records a Produce request's latency, from creation to response.
     #[inline]
-    pub fn produce_latency(&mut self, slot: usize, latency_ms: u64, now_ms: u64) {
+    pub(crate) fn produce_latency(&mut self, slot: usize, latency_ms: u64, now_ms: u64) {
         self.request_latency.record(latency_ms as f64, now_ms);
         if let Some(node) = &mut self.nodes[slot] {
             node.request_latency.record(latency_ms as f64, now_ms);
@@ -433,7 +433,7 @@ impl ClientMetrics {
     }
 
     /// A metric of one topic; absent before its first batch was put into a request.
-    pub fn read_topic(
+    pub(crate) fn read_topic(
         &self,
         topic: usize,
         metric: ProducerTopicMetric,
@@ -455,7 +455,12 @@ impl ClientMetrics {
     }
 
     /// A metric of one connection, by slot; absent before its first request.
-    pub fn read_node(&self, slot: usize, metric: ProducerNodeMetric, now_ms: u64) -> Option<f64> {
+    pub(crate) fn read_node(
+        &self,
+        slot: usize,
+        metric: ProducerNodeMetric,
+        now_ms: u64,
+    ) -> Option<f64> {
         use ProducerNodeMetric as M;
         let node = self.nodes.get(slot)?.as_deref()?;
         match metric {

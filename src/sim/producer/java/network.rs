@@ -73,7 +73,7 @@ impl Client {
 
     /// Handles a disconnect: fails in-flight requests, starts the backoff and requests metadata.
     #[cold]
-    pub fn disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
+    pub(crate) fn disconnect(&mut self, ctx: &mut Context<'_>, slot: Slot, why: Disconnect) {
         self.finish_write(ctx, slot);
         self.log_disconnect(ctx, slot, why);
         self.connections.abandon_writes(ctx, slot);

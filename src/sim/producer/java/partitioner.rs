@@ -10,9 +10,9 @@ use crate::sim::runtime::rng::Stream;
 
 /// The sticky choice of one topic.
 #[derive(Clone, Debug)]
-pub struct Sticky {
+pub(crate) struct Sticky {
     /// The current partition for keyless records; `None` before first use.
-    pub current: Option<u32>,
+    pub(crate) current: Option<u32>,
     produced_bytes: u64,
     threshold_bytes: u64,
     load: Option<LoadTable>,
@@ -47,7 +47,7 @@ impl Sticky {
 
     /// Where the next keyless record goes. `partitions` are all of the topic, in order.
     #[inline]
-    pub fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
+    pub(crate) fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
         match self.current {
             Some(number) => number,
             None => self.switch(partitions),
@@ -56,7 +56,7 @@ impl Sticky {
 
     /// Counts bytes appended to the current partition, and switches once there are enough.
     #[inline]
-    pub fn note_appended(
+    pub(crate) fn note_appended(
         &mut self,
         bytes: u32,
         is_last_batch_full: bool,
@@ -71,7 +71,7 @@ impl Sticky {
 
     /// Before an append: switches if enough bytes were produced and the current partition has no
     /// open batch. Returns whether it did.
-    pub fn moves_on(
+    pub(crate) fn moves_on(
         &mut self,
         is_last_batch_full: bool,
         partitions: impl Iterator<Item = Leadership> + Clone,
@@ -113,7 +113,7 @@ impl Sticky {
     }
 
     /// Forgets the weights: adaptive partitioning is off, or a partition was never produced to.
-    pub fn forget_weights(&mut self) {
+    pub(crate) fn forget_weights(&mut self) {
         self.load = None;
         self.backlogs = None;
     }

@@ -30,7 +30,7 @@ const RESPONSE_BYTES: u32 = 66;
 impl Client {
     /// Handles a response on a current connection and wakes the sender. Releases both references to
     /// the request.
-    pub fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
+    pub(crate) fn on_response(&mut self, ctx: &mut Context<'_>, id: RequestId) {
         let now_ms = ctx.now.as_millis();
         let (channel, api, throttle_ms) = {
             let request = ctx.requests.get(id);

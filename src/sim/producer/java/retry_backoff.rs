@@ -9,22 +9,22 @@ use crate::sim::producer::java::batch::{Batch, LeaderOfRetry};
 use crate::sim::runtime::rng::Stream;
 
 /// `retry.backoff.ms` and `retry.backoff.max.ms`, with the jitter's random stream.
-pub struct RetryBackoff<'a> {
+pub(crate) struct RetryBackoff<'a> {
     /// The settings.
-    pub backoff: ExponentialBackoff,
+    pub(crate) backoff: ExponentialBackoff,
     /// The jitter, drawn once per check.
-    pub draws: &'a mut Stream,
+    pub(crate) draws: &'a mut Stream,
 }
 
 impl RetryBackoff<'_> {
     /// Whether a batch is still in backoff, by a fresh jitter draw.
     #[inline]
-    pub fn holds_back(&mut self, batch: &Batch, now_ms: u64) -> bool {
+    pub(crate) fn holds_back(&mut self, batch: &Batch, now_ms: u64) -> bool {
         batch.attempts > 0 && batch.leader == LeaderOfRetry::Same && now_ms < self.over_at_ms(batch)
     }
 
     /// When a batch's backoff ends, by a fresh jitter draw.
-    pub fn over_at_ms(&mut self, batch: &Batch) -> u64 {
+    pub(crate) fn over_at_ms(&mut self, batch: &Batch) -> u64 {
         let attempts = batch.attempts.saturating_sub(1);
         let wait_ms = self.backoff.backoff_ms(attempts, self.draws.bits32());
         batch.last_attempt_ms.saturating_add(wait_ms)

@@ -14,12 +14,12 @@ pub struct RoundRobin {
 
 impl RoundRobin {
     /// A counter that begins at `first`.
-    pub const fn starting_at(first: u32) -> Self {
+    pub(crate) const fn starting_at(first: u32) -> Self {
         Self { next: first }
     }
 
     /// The next partition: among those with a leader, if there are any.
-    pub fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
+    pub(crate) fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
         let turn = to_positive(self.next as i32) as usize;
         self.next = self.next.wrapping_add(1);
         let mut led = (0_u32..)

@@ -67,7 +67,7 @@ impl ReadyCheckResult {
 
 impl Client {
     /// Runs the sender at the current time, and sets its next wake-up in `sleep`.
-    pub fn run_sender(&mut self, ctx: &mut Context<'_>) {
+    pub(crate) fn run_sender(&mut self, ctx: &mut Context<'_>) {
         self.sleep = Sleep::indefinite();
         if self.closing == Closing::Done || self.waits_for_callbacks(ctx) {
             return;

@@ -18,7 +18,7 @@ const LATE: SimSpan = SimSpan::from_millis(1);
 
 /// The sender's next wake-up.
 #[derive(Clone, Copy, Debug)]
-pub struct Sleep {
+pub(crate) struct Sleep {
     wakes_at: SimTime,
     /// The exact time of an event that interrupts the sleep.
     event_at: SimTime,
@@ -28,7 +28,7 @@ pub struct Sleep {
 
 impl Sleep {
     /// No sleep at all: there is something to do at `now`.
-    pub const fn none(now: SimTime) -> Self {
+    pub(crate) const fn none(now: SimTime) -> Self {
         Self {
             wakes_at: now,
             event_at: now,
@@ -37,43 +37,43 @@ impl Sleep {
     }
 
     /// A sleep with no wake-up scheduled.
-    pub const fn indefinite() -> Self {
+    pub(crate) const fn indefinite() -> Self {
         Self::none(SimTime::NEVER)
     }
 
     /// When it ends, as far as is known.
     #[inline]
-    pub const fn wakes_at(&self) -> SimTime {
+    pub(crate) const fn wakes_at(&self) -> SimTime {
         self.wakes_at
     }
 
     /// Ends at this moment, if not before.
-    pub fn wake_by(&mut self, at: SimTime) {
+    pub(crate) fn wake_by(&mut self, at: SimTime) {
         self.event_at = self.event_at.min(at);
         self.wakes_at = self.wakes_at.min(at);
     }
 
     /// Ends when the client's clock reads this, if not before. Counts from [`Sleep::begin`] on.
     #[inline]
-    pub fn wake_by_ms(&mut self, clock_ms: u64) {
+    pub(crate) fn wake_by_ms(&mut self, clock_ms: u64) {
         self.until_ms = self.until_ms.min(clock_ms);
     }
 
     /// Whether the deadline has passed at `now`, though the sleep may not have ended.
     #[inline]
-    pub const fn is_due(&self, now: SimTime) -> bool {
+    pub(crate) const fn is_due(&self, now: SimTime) -> bool {
         self.until_ms <= now.as_millis()
     }
 
     /// Whether it would last until the client's clock reads this, were there no event.
     #[inline]
-    pub const fn would_reach(&self, clock_ms: u64) -> bool {
+    pub(crate) const fn would_reach(&self, clock_ms: u64) -> bool {
         clock_ms < self.until_ms
     }
 
     /// Whether only the deadline ends the sleep, after `now` and before `before_ms`.
     #[inline]
-    pub fn is_by_clock(&self, now: SimTime, before_ms: u64) -> bool {
+    pub(crate) fn is_by_clock(&self, now: SimTime, before_ms: u64) -> bool {
         self.event_at == SimTime::NEVER
             && self.wakes_at > now
             && !self.is_due(now)

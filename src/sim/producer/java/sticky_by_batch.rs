@@ -9,7 +9,7 @@ use crate::sim::runtime::rng::Stream;
 
 /// The sticky choice of one topic.
 #[derive(Clone, Debug)]
-pub struct StickyByBatch {
+pub(crate) struct StickyByBatch {
     current: Option<u32>,
     draws: Stream,
 }
@@ -24,7 +24,7 @@ impl StickyByBatch {
     }
 
     /// Where keyless records go now. `partitions` are all of the topic, in order.
-    pub fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
+    pub(crate) fn choose(&mut self, partitions: impl Iterator<Item = Leadership> + Clone) -> u32 {
         if let Some(current) = self.current {
             return current;
         }
@@ -34,7 +34,7 @@ impl StickyByBatch {
     }
 
     /// Switches partition if `previous`, which needs a new batch, is still the current one.
-    pub fn on_new_batch(
+    pub(crate) fn on_new_batch(
         &mut self,
         previous: u32,
         partitions: impl Iterator<Item = Leadership> + Clone,

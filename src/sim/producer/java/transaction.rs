@@ -26,12 +26,12 @@ use crate::sim::producer::memberships::{Membership, Memberships};
 use crate::sim::time::SimTime;
 use crate::sim::view::TransactionalClientView;
 
-pub use serve::Serving;
-pub use state::State;
+pub(crate) use serve::Serving;
+pub(crate) use state::State;
 
 /// The transactions of one client.
 #[derive(Clone, Debug)]
-pub struct TransactionManager {
+pub(crate) struct TransactionManager {
     transactional_id: Arc<str>,
     client: KafkaVersion,
     /// The transaction protocol version that both client and cluster support.
@@ -129,17 +129,17 @@ impl TransactionManager {
     }
 
     /// The transactional id and protocol version for Produce requests.
-    pub fn produces(&self) -> (Arc<str>, TransactionVersion) {
+    pub(crate) fn produces(&self) -> (Arc<str>, TransactionVersion) {
         (Arc::clone(&self.transactional_id), self.version)
     }
 
     /// Whether batches of a queue may be drained (`isSendToPartitionAllowed`).
-    pub fn lets_pass(&self, queue: u32) -> bool {
+    pub(crate) fn lets_pass(&self, queue: u32) -> bool {
         self.state != State::FatalError && self.memberships.of(queue) == Membership::In
     }
 
     /// Whether a commit or abort is in progress (`isCompleting`), which overrides linger.
-    pub fn is_completing(&self) -> bool {
+    pub(crate) fn is_completing(&self) -> bool {
         matches!(
             self.state,
             State::CommittingTransaction | State::AbortingTransaction
@@ -147,13 +147,13 @@ impl TransactionManager {
     }
 
     /// Whether a transaction is open (`hasOngoingTransaction`).
-    pub fn is_ongoing(&self) -> bool {
+    pub(crate) fn is_ongoing(&self) -> bool {
         let is_open = matches!(self.state, State::InTransaction | State::AbortableError);
         is_open || self.is_completing()
     }
 
     /// Whether a request is queued or in progress.
-    pub fn has_pending_request(&self) -> bool {
+    pub(crate) fn has_pending_request(&self) -> bool {
         self.state != State::FatalError && (!self.pending.is_empty() || self.current.is_some())
     }
 

@@ -11,16 +11,16 @@ use crate::sim::runtime::sparse::IndexSet;
 use crate::sim::time::SimTime;
 
 /// A batch's index in the slab.
-pub type BatchId = u32;
+pub(crate) type BatchId = u32;
 
 /// The largest message capacity that a free slot keeps.
 const KEPT_MESSAGES_MAX: usize = 1_024;
 
 /// One batch.
 #[derive(Clone, Debug, Default)]
-pub struct Batch {
+pub(crate) struct Batch {
     /// The index of its partition in `toppars`.
-    pub toppar: u32,
+    pub(crate) toppar: u32,
     /// The index of the broker whose thread built it.
     pub(super) broker: u16,
     /// Its messages, in order.
@@ -29,7 +29,7 @@ pub struct Batch {
     /// messages are batched with others.
     pub runs: SmallVec<[Run; 1]>,
     /// When it was put into a request.
-    pub built: SimTime,
+    pub(crate) built: SimTime,
     /// Producer id and epoch; (-1, -1) without idempotence.
     pub producer_id: (i64, i16),
     /// Sequence of the first message, -1 without idempotence.
@@ -46,12 +46,12 @@ pub struct Run {
     /// How many times they have been retried.
     pub retries: u32,
     /// Whether they may already be in the log.
-    pub persisted: Persisted,
+    pub(crate) persisted: Persisted,
     /// Bytes on the wire, the first run with the batch's header; a run's share of them where the
     /// batch is compressed.
     pub bytes: u32,
     /// The same before compression.
-    pub plain_bytes: u32,
+    pub(crate) plain_bytes: u32,
 }
 
 impl Batch {
@@ -79,7 +79,7 @@ impl Batch {
     }
 
     /// The batch, header included, is sent with this many bytes: each run has its share.
-    pub fn shrink_to(&mut self, bytes: u32) {
+    pub(crate) fn shrink_to(&mut self, bytes: u32) {
         let plain: u64 = self.runs.iter().map(|run| u64::from(run.plain_bytes)).sum();
         let mut left = bytes;
         for run in self.runs.iter_mut().rev() {
@@ -98,7 +98,7 @@ impl Batch {
     }
 
     /// The runs, each with its messages.
-    pub fn parts(&self) -> impl Iterator<Item = (&Run, &[Message])> {
+    pub(crate) fn parts(&self) -> impl Iterator<Item = (&Run, &[Message])> {
         let mut start = 0;
         self.runs.iter().map(move |run| {
             let messages = &self.messages[start..start + run.count as usize];
@@ -158,7 +158,7 @@ impl Totals {
 /// All batches that are built and not yet completed. A stalled client can have a batch for each
 /// message, so views read only their totals.
 #[derive(Clone, Debug, Default)]
-pub struct Batches {
+pub(crate) struct Batches {
     slots: Pool<Batch>,
     /// By toppar.
     totals: Vec<Totals>,
@@ -170,7 +170,7 @@ pub struct Batches {
 
 impl Batches {
     /// An empty batch to fill, to be put back with [`Batches::put`].
-    pub fn blank(&mut self) -> (BatchId, Batch) {
+    pub(crate) fn blank(&mut self) -> (BatchId, Batch) {
         let id = self.slots.acquire(Default::default);
         (id, std::mem::take(&mut self.slots[id]))
     }
@@ -181,7 +181,7 @@ impl Batches {
     }
 
     /// Stores a filled batch in its slot.
-    pub fn put(&mut self, id: BatchId, batch: Batch) {
+    pub(crate) fn put(&mut self, id: BatchId, batch: Batch) {
         if let Some(first) = batch.messages.first() {
             grown(&mut self.totals, batch.toppar as usize).add(&batch, first.enqueued);
             *grown(&mut self.messages, batch.broker.into()) += batch.len();
@@ -230,7 +230,7 @@ impl Batches {
     }
 
     /// The batches in occupied slots.
-    pub fn in_use(&self) -> impl Iterator<Item = &Batch> {
+    pub(crate) fn in_use(&self) -> impl Iterator<Item = &Batch> {
         self.slots.iter().map(|(_, batch)| batch)
     }
 }

@@ -24,17 +24,17 @@ use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The wait before each attempt to get a producer id (`RD_KAFKA_PID_RETRY_…`).
-pub const RETRY_INTERVAL: SimSpan = SimSpan::from_millis(500);
+pub(crate) const RETRY_INTERVAL: SimSpan = SimSpan::from_millis(500);
 
 /// The client's producer id (`eos.idemp_state`).
 #[derive(Clone, Copy, Debug)]
-pub struct ProducerIds {
+pub(crate) struct ProducerIds {
     /// The idempotence state.
     pub state: State,
     /// When that state was entered.
     pub since: SimTime,
     /// `eos.epoch_cnt`: how often it got an id or an epoch.
-    pub epochs: u64,
+    pub(crate) epochs: u64,
 }
 
 /// The state of the producer id.

@@ -22,7 +22,7 @@ const MISSING_TOPIC_LIFETIME: SimSpan = SimSpan::from_millis(100);
 
 /// The main thread's timers for metadata.
 #[derive(Clone, Debug)]
-pub struct Metadata {
+pub(crate) struct Metadata {
     /// When the fast leader query runs next.
     query_at: SimTime,
     /// Its current interval, without jitter.
@@ -39,7 +39,7 @@ pub struct Metadata {
 
 /// A topic's entry in the metadata cache.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Cache {
+pub(crate) enum Cache {
     #[default]
     Empty,
     /// A request is in flight. It keeps new connections from asking too, until this time.

@@ -43,7 +43,7 @@ impl Rdkafka {
     }
 
     /// A statistic of one broker's connection.
-    pub fn broker_metric(
+    pub(crate) fn broker_metric(
         &self,
         requests: &Requests,
         (broker, metric): (BrokerIndex, RdkafkaBrokerMetric),
@@ -96,7 +96,7 @@ impl Rdkafka {
     }
 
     /// A statistic of one topic; `None` before its first use.
-    pub fn topic_metric(
+    pub(crate) fn topic_metric(
         &self,
         topic: TopicIndex,
         metric: RdkafkaTopicMetric,
@@ -116,7 +116,7 @@ impl Rdkafka {
     }
 
     /// A statistic of one partition; `None` until the client knows it.
-    pub fn partition_metric(
+    pub(crate) fn partition_metric(
         &self,
         partition: TopicPartition,
         metric: RdkafkaPartitionMetric,

@@ -17,27 +17,27 @@ use crate::sim::workload::HashedKey;
 
 /// A topic as the client knows it.
 #[derive(Clone, Debug, Default)]
-pub struct Topic {
+pub(crate) struct Topic {
     /// The topic's state according to metadata.
-    pub metadata_state: TopicState,
+    pub(crate) metadata_state: TopicState,
     /// When that last changed.
     pub since: SimTime,
     /// Its entry in the metadata cache.
-    pub cache: Cache,
+    pub(crate) cache: Cache,
     /// Whether a Produce request failed over a leader, and no response has named all leaders since.
-    pub is_leader_unavailable: bool,
+    pub(crate) is_leader_unavailable: bool,
     /// When it was first produced to.
-    pub first_used: Option<SimTime>,
+    pub(crate) first_used: Option<SimTime>,
     /// When a Metadata response last listed it.
-    pub updated_at: Option<SimTime>,
+    pub(crate) updated_at: Option<SimTime>,
     /// By partition number: the index of its `Toppar`, once known.
-    pub toppars: Vec<u32>,
+    pub(crate) toppars: Vec<u32>,
     /// Like `toppars`, but including removed partitions.
-    pub toppar_indexes: Vec<u32>,
+    pub(crate) toppar_indexes: Vec<u32>,
     /// Messages that wait for metadata, oldest first.
     pub unassigned: VecDeque<Unassigned>,
     /// How many messages have left `unassigned`, which gives its entries stable numbers.
-    pub unassigned_gone: u64,
+    pub(crate) unassigned_gone: u64,
     /// Its topic id: how often a topic of its name had been deleted before it was created.
     pub id: Option<u32>,
     /// The partition of messages whose key does not decide.
@@ -46,7 +46,7 @@ pub struct Topic {
 
 /// A topic's state according to metadata.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum TopicState {
+pub(crate) enum TopicState {
     /// Nothing yet, or its cache entry has expired. Messages wait without a partition.
     #[default]
     Unknown,
@@ -64,14 +64,14 @@ pub struct Unassigned {
     /// The message.
     pub message: Message,
     /// How its partition is found.
-    pub route: Route,
+    pub(crate) route: Route,
     /// The key and value to log once it has a partition, if the topic keeps per-record history.
-    pub noted: Option<Box<TrackedContent>>,
+    pub(crate) noted: Option<Box<TrackedContent>>,
 }
 
 /// The key and value of a record that has no partition yet.
 #[derive(Clone, Debug)]
-pub struct TrackedContent {
+pub(crate) struct TrackedContent {
     /// Its key.
     pub key: Option<Box<[u8]>>,
     /// Its value.

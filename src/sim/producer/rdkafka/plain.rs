@@ -17,7 +17,7 @@ use crate::sim::workload::{HashedKey, Target};
 
 /// Whether the fast loop can run this load: generated records of one size at a constant closed-loop
 /// pace, with no waits for acknowledgements and no per-record history.
-pub fn takes(load: &Load) -> bool {
+pub(crate) fn takes(load: &Load) -> bool {
     load.detail != HistoryDetail::Records
         && load.config.replay.is_none()
         && load.config.pacing == Pacing::Closed

@@ -18,7 +18,7 @@ use crate::sim::tracking::records::{NotedValue, Room};
 
 /// The worst-case bytes of a v2 record besides key, value and headers
 /// (`RD_KAFKAP_MESSAGE_V2_MAX_OVERHEAD`).
-pub const RECORD_OVERHEAD_MAX: u64 = 36;
+pub(crate) const RECORD_OVERHEAD_MAX: u64 = 36;
 /// Marks a queue index as a topic's unassigned queue rather than a toppar.
 const UNASSIGNED: u32 = 1 << 31;
 

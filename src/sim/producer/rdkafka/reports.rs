@@ -25,21 +25,21 @@ use crate::sim::trace::TraceStep;
 
 /// Unserved delivery reports, and tickets for the messages that threads await.
 #[derive(Clone, Debug, Default)]
-pub struct Reports {
+pub(crate) struct Reports {
     pub(super) waiting: queue::ReportQueue,
     tickets: Vec<Ticket>,
     next_ticket: u64,
     /// Whether `poll()` is inside the callbacks of an earlier report.
-    pub is_in_callback: bool,
+    pub(crate) is_in_callback: bool,
     /// Waiting reports that the current `poll()` still has to serve.
-    pub polled: usize,
+    pub(crate) polled: usize,
 }
 
 /// The delivery report of a run of consecutive messages.
 #[derive(Clone, Debug)]
 pub struct Report {
     /// Whether it shares an operation with the previous report.
-    pub operation: Operation,
+    pub(crate) operation: Operation,
     /// The toppar index and first ordinal, if the messages had a partition.
     pub at: Option<(u32, u64)>,
     /// The number of messages.
@@ -54,7 +54,7 @@ pub struct Report {
 
 /// The times from which the latencies of a report's messages follow.
 #[derive(Clone, Debug)]
-pub struct Timing {
+pub(crate) struct Timing {
     first_called: SimTime,
     send_times: SendTimes,
     responded: SimTime,
@@ -92,7 +92,7 @@ impl Report {
 
 /// `poll()` counts operations: one for the messages of one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Operation {
+pub(crate) enum Operation {
     /// The report starts an operation.
     Own,
     /// It belongs to the previous report's operation.
@@ -131,12 +131,12 @@ impl Reports {
     }
 
     /// Whether a call of `poll()` would serve anything now.
-    pub fn can_be_served(&self) -> bool {
+    pub(crate) fn can_be_served(&self) -> bool {
         !self.is_empty() && !self.is_in_callback
     }
 
     /// Remembers that the application waits for a message.
-    pub fn open_ticket(&mut self, at: (u32, u64)) -> Receipt {
+    pub(crate) fn open_ticket(&mut self, at: (u32, u64)) -> Receipt {
         self.next_ticket += 1;
         self.tickets.push(Ticket {
             number: self.next_ticket,
@@ -146,12 +146,12 @@ impl Reports {
     }
 
     /// Whether the application still waits for it.
-    pub fn is_open(&self, (_, number): Receipt) -> bool {
+    pub(crate) fn is_open(&self, (_, number): Receipt) -> bool {
         self.tickets.iter().any(|ticket| ticket.number == number)
     }
 
     /// Updates a ticket when its message gets a partition, or closes it if `to` is `None`.
-    pub fn move_ticket(&mut self, from: (u32, u64), to: Option<(u32, u64)>) {
+    pub(crate) fn move_ticket(&mut self, from: (u32, u64), to: Option<(u32, u64)>) {
         let Some(ticket_index) = self.tickets.iter().position(|ticket| ticket.at == from) else {
             return;
         };

@@ -35,11 +35,11 @@ pub enum Lost {
 
 /// The terms of a retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RetryTerms {
+pub(crate) struct RetryTerms {
     /// Whether it counts against `retries`.
     pub counts: Counts,
     /// Whether the messages may already be in the log.
-    pub persisted: Persisted,
+    pub(crate) persisted: Persisted,
     /// Whether the leader may have changed.
     pub leader: Leader,
     /// The error to report once `retries` is exhausted.
@@ -50,7 +50,7 @@ pub struct RetryTerms {
 
 /// Whether a retry counts against `retries`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Counts {
+pub(crate) enum Counts {
     /// It does.
     Yes,
     /// It does not.
@@ -110,7 +110,7 @@ impl Lost {
 
 /// How messages are retried after a broker error, or `None` if they fail. Idempotence overrides
 /// this for some errors.
-pub fn retry_terms(code: ErrorCode) -> Option<RetryTerms> {
+pub(crate) fn retry_terms(code: ErrorCode) -> Option<RetryTerms> {
     use ErrorCode as E;
     let (counts, persisted, leader) = match code {
         E::RequestTimedOut | E::NotEnoughReplicasAfterAppend => {

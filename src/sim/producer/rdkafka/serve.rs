@@ -30,11 +30,11 @@ const PASSES_MAX: u32 = 100_000;
 /// One broker's thread.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct BrokerThread {
+pub(crate) struct BrokerThread {
     /// The time of its next timeout scan.
-    pub scan_at: SimTime,
+    pub(crate) scan_at: SimTime,
     /// Sorted indexes of the partitions that it serves.
-    pub toppars: SmallVec<[u32; 4]>,
+    pub(crate) toppars: SmallVec<[u32; 4]>,
     /// Those of them that a pass has to visit.
     pub(super) active: IndexSet,
     /// The time of the last pass, plus the linger.
@@ -42,22 +42,22 @@ pub struct BrokerThread {
     /// Where the next pass begins.
     start: u32,
     /// Requests that are not on the wire yet.
-    pub outbufs: VecDeque<Outgoing>,
+    pub(crate) outbufs: VecDeque<Outgoing>,
     /// Whether it tries to connect. Only an attempt ends that, even if the need has passed.
-    pub try_connect: TryConnect,
+    pub(crate) try_connect: TryConnect,
     /// Whether its last connection failed.
-    pub health: Health,
+    pub(crate) health: Health,
     /// When it may connect again.
-    pub reconnect_at: Option<SimTime>,
+    pub(crate) reconnect_at: Option<SimTime>,
     /// The next wait before that, without jitter.
     pub backoff_ms: u64,
     /// Requests that timed out on the current connection.
-    pub timed_out: u32,
+    pub(crate) timed_out: u32,
     /// When it is done with the batches that it is compressing, and how long the last one takes.
-    pub compressing: (SimTime, SimSpan),
+    pub(crate) compressing: (SimTime, SimSpan),
     /// Whether its connection reached the broker by a bootstrap address, though the advertised one
     /// is broken. Such a connection carries no messages.
-    pub is_bootstrap_only: bool,
+    pub(crate) is_bootstrap_only: bool,
     /// Whether it scans for expired messages when it next wakes.
     pub(super) is_scan_due: bool,
     /// Round trips that its connection has begun for handshakes.
@@ -66,22 +66,22 @@ pub struct BrokerThread {
 
 /// A request that waits for its socket.
 #[derive(Clone, Copy, Debug)]
-pub struct Outgoing {
+pub(crate) struct Outgoing {
     /// The request's id in the request pool.
     pub request: RequestId,
     /// The request's API key.
-    pub api: ApiKey,
+    pub(crate) api: ApiKey,
     /// Bytes on the wire.
     pub bytes: u32,
     /// When it was queued.
-    pub queued: SimTime,
+    pub(crate) queued: SimTime,
     /// When it times out.
     pub deadline: SimTime,
 }
 
 /// Whether a thread tries to connect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TryConnect {
+pub(crate) enum TryConnect {
     /// It is up, or in state `INIT`.
     No,
     /// It waits for the end of its backoff, or is connecting.
@@ -90,7 +90,7 @@ pub enum TryConnect {
 
 /// The outcome of a broker's last connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Health {
+pub(crate) enum Health {
     /// It has not failed since any broker last came up.
     Fine,
     /// It could not be made, or ended unexpectedly.

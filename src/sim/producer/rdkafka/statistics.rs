@@ -13,12 +13,12 @@ use crate::sim::protocol::request::ApiKey;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The emit interval when `statistics.interval.ms` is 0.
-pub const EMIT_BY_DEFAULT: SimSpan = SimSpan::from_seconds(1);
+pub(crate) const EMIT_BY_DEFAULT: SimSpan = SimSpan::from_seconds(1);
 
 /// A rolling window, and its summary at the latest emit.
 #[derive(Clone, Debug, Default)]
 #[repr(C, align(64))]
-pub struct Window {
+pub(crate) struct Window {
     open: RdkafkaWindow,
     emitted: RdkafkaWindowFigures,
 }
@@ -31,7 +31,7 @@ impl Window {
     }
 
     /// The summary at the latest emit.
-    pub fn emitted(&self) -> &RdkafkaWindowFigures {
+    pub(crate) fn emitted(&self) -> &RdkafkaWindowFigures {
         &self.emitted
     }
 
@@ -44,51 +44,51 @@ impl Window {
 /// Counts of one broker's connection.
 #[derive(Clone, Debug, Default)]
 #[repr(C, align(64))]
-pub struct BrokerStatistics {
+pub(crate) struct BrokerStatistics {
     /// `wakeups`: how often the thread woke.
-    pub wakeups: u64,
+    pub(crate) wakeups: u64,
     /// `tx`, `txbytes`: requests written, and their bytes.
-    pub tx: (u64, u64),
+    pub(crate) tx: (u64, u64),
     /// `rx`, `rxbytes`.
-    pub rx: (u64, u64),
+    pub(crate) rx: (u64, u64),
     /// When the last request was written.
-    pub last_tx: Option<SimTime>,
+    pub(crate) last_tx: Option<SimTime>,
     /// When the last response was read.
-    pub last_rx: Option<SimTime>,
+    pub(crate) last_rx: Option<SimTime>,
     /// `req.*`: requests written, indexed by [`api_index`].
     pub requests: [u64; 5],
     /// `rxcorriderrs`: responses to requests that had already timed out.
-    pub rx_unmatched: u64,
+    pub(crate) rx_unmatched: u64,
     /// `req_timeouts`.
-    pub request_timeouts: u64,
+    pub(crate) request_timeouts: u64,
     /// `connects`: connection attempts.
-    pub connects: u64,
+    pub(crate) connects: u64,
     /// `disconnects`: connections that ended.
-    pub disconnects: u64,
+    pub(crate) disconnects: u64,
     /// `int_latency` in µs: from `produce()` until the request is built, one sample per message.
-    pub int_latency: Window,
+    pub(crate) int_latency: Window,
     /// `outbuf_latency` in µs: from queueing a request until it is written, one sample per request.
-    pub outbuf_latency: Window,
+    pub(crate) outbuf_latency: Window,
     /// `rtt` in µs.
-    pub rtt: Window,
+    pub(crate) rtt: Window,
     /// `throttle` in ms. The client only counts it: it goes on sending.
-    pub throttle: Window,
+    pub(crate) throttle: Window,
     /// Since when the connection is in its state.
-    pub state_since: SimTime,
+    pub(crate) state_since: SimTime,
 }
 
 /// Counts of one topic.
 #[derive(Clone, Debug, Default)]
-pub struct TopicStatistics {
+pub(crate) struct TopicStatistics {
     /// `batchsize` in bytes.
     pub batch_size: Window,
     /// `batchcnt` in messages.
-    pub batch_count: Window,
+    pub(crate) batch_count: Window,
 }
 
 /// Counts of the whole client.
 #[derive(Clone, Debug, Default)]
-pub struct Statistics {
+pub(crate) struct Statistics {
     /// By broker.
     pub brokers: Vec<BrokerStatistics>,
     /// By topic.
@@ -96,9 +96,9 @@ pub struct Statistics {
     /// `txmsgs`, `txmsg_bytes`: messages put into requests, keys and values only.
     pub messages: (u64, u64),
     /// Messages that `produce()` refused with `_QUEUE_FULL`.
-    pub queue_full: u64,
+    pub(crate) queue_full: u64,
     /// When windows are emitted next.
-    pub emit_at: SimTime,
+    pub(crate) emit_at: SimTime,
     interval: SimSpan,
 }
 
@@ -159,7 +159,7 @@ impl BrokerStatistics {
 }
 
 /// An API's index in [`BrokerStatistics::requests`].
-pub const fn api_index(api: ApiKey) -> usize {
+pub(crate) const fn api_index(api: ApiKey) -> usize {
     match api {
         ApiKey::ApiVersions => 0,
         ApiKey::Metadata => 1,

@@ -12,11 +12,11 @@ use crate::sim::time::SimTime;
 
 /// A queued or in-flight message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Message {
+pub(crate) struct Message {
     /// When `produce()` took it.
-    pub enqueued: SimTime,
+    pub(crate) enqueued: SimTime,
     /// When `produce()` was first called with it. It is earlier if the queue was full.
-    pub called: SimTime,
+    pub(crate) called: SimTime,
     /// Bytes of its key.
     pub key: u32,
     /// Bytes of its value: what the queue's limit counts.
@@ -30,7 +30,7 @@ impl Message {
     }
 
     /// Key, value and headers as a record has them.
-    pub const fn payload(&self) -> u32 {
+    pub(crate) const fn payload(&self) -> u32 {
         let key = self.key.saturating_add(varint_len(self.key as i32));
         let value = self.value.saturating_add(varint_len(self.value as i32));
         key.saturating_add(value).saturating_add(1)
@@ -39,7 +39,7 @@ impl Message {
 
 /// Whether a retried message may already be in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Persisted {
+pub(crate) enum Persisted {
     /// It is not (`RD_KAFKA_MSG_STATUS_NOT_PERSISTED`).
     No,
     /// It may be (`RD_KAFKA_MSG_STATUS_POSSIBLY_PERSISTED`).
@@ -48,7 +48,7 @@ pub enum Persisted {
 
 /// A message requeued for a retry.
 #[derive(Clone, Copy, Debug)]
-pub struct Returned {
+pub(crate) struct Returned {
     /// Its number in the partition.
     pub ordinal: u64,
     /// The message.
@@ -56,11 +56,11 @@ pub struct Returned {
     /// Retries so far that count against `retries`.
     pub retries: u32,
     /// The end of its retry backoff.
-    pub not_before: SimTime,
+    pub(crate) not_before: SimTime,
     /// Whether it may already be in the log.
-    pub persisted: Persisted,
+    pub(crate) persisted: Persisted,
     /// The ordinal of its batch's last message, so that idempotence can rebuild the same batch.
-    pub batch_last: u64,
+    pub(crate) batch_last: u64,
 }
 
 /// How many messages, and their bytes.
@@ -86,7 +86,7 @@ impl Tally {
 
 /// The conditions, any one of which makes a new message wake the broker thread.
 #[derive(Clone, Copy, Debug)]
-pub struct WakeRule {
+pub(crate) struct WakeRule {
     /// The message arrives at or after this time.
     pub at: SimTime,
     /// Whether the first message since the thread's last visit wakes it.
@@ -96,12 +96,12 @@ pub struct WakeRule {
     /// More than this many bytes have arrived since the last visit.
     pub bytes: u64,
     /// Whether the thread was woken already.
-    pub signal: Signal,
+    pub(crate) signal: Signal,
 }
 
 /// Whether the first new message wakes the broker thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OnFirstMessage {
+pub(crate) enum OnFirstMessage {
     /// It does, because the queue was empty.
     Wakes,
     /// It does not, because the thread already has older messages.
@@ -119,24 +119,24 @@ pub enum Signal {
 
 /// Sequences of an idempotent producer in one partition.
 #[derive(Clone, Copy, Debug)]
-pub struct Sequences {
+pub(crate) struct Sequences {
     /// Producer id and epoch in use.
     pub producer_id: (i64, i16),
     /// The ordinal of the message with sequence 0.
-    pub base: u64,
+    pub(crate) base: u64,
     /// The sequence that is to be acknowledged next.
-    pub next_ack: i32,
+    pub(crate) next_ack: i32,
     /// The sequence for which the next error is expected.
-    pub next_err: i32,
+    pub(crate) next_err: i32,
     /// The ordinal of the last acknowledged message.
     pub acked: Option<u64>,
     /// Whether sending is paused until nothing is in flight.
-    pub drain: Drain,
+    pub(crate) drain: Drain,
 }
 
 /// Whether a partition waits for its in-flight messages before sending more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Drain {
+pub(crate) enum Drain {
     /// It sends normally.
     No,
     /// It sends nothing until none is in flight.
@@ -146,9 +146,9 @@ pub enum Drain {
 /// One partition.
 #[derive(Clone, Debug)]
 #[repr(C, align(64))]
-pub struct Toppar {
+pub(crate) struct Toppar {
     /// Number of the next message.
-    pub next_ordinal: u64,
+    pub(crate) next_ordinal: u64,
     /// The partition that the messages are for.
     pub partition: PartitionIndex,
     /// Its topic.
@@ -160,19 +160,19 @@ pub struct Toppar {
     /// The broker whose thread serves it; `None` without a leader.
     pub thread: Option<BrokerIndex>,
     /// Whether it is in the client's set of active partitions.
-    pub is_active: bool,
+    pub(crate) is_active: bool,
     /// Messages awaiting a retry, by ordinal.
     pub returned: VecDeque<Returned>,
     /// Messages that were never sent.
-    pub fresh: VecDeque<Message>,
+    pub(crate) fresh: VecDeque<Message>,
     /// The total of `returned` and `fresh`.
-    pub queued: Tally,
+    pub(crate) queued: Tally,
     /// Messages added since the thread last moved `msgq` to its `xmitq`.
-    pub arrived: Tally,
+    pub(crate) arrived: Tally,
     /// Messages in requests that are queued or await a response.
     pub in_flight: u64,
     /// When the next message wakes the thread.
-    pub wake: WakeRule,
+    pub(crate) wake: WakeRule,
     /// The idempotent producer's sequence state.
     pub sequences: Sequences,
     /// `msgs`, `txmsgs`, `txbytes`.
@@ -238,12 +238,12 @@ impl Toppar {
     }
 
     /// Number of the first fresh message.
-    pub fn first_fresh(&self) -> u64 {
+    pub(crate) fn first_fresh(&self) -> u64 {
         self.next_ordinal - self.fresh.len() as u64
     }
 
     /// The oldest queued message, and the end of its retry backoff.
-    pub fn head(&self) -> Option<(Message, SimTime)> {
+    pub(crate) fn head(&self) -> Option<(Message, SimTime)> {
         match self.returned.front() {
             Some(returned) => Some((returned.message, returned.not_before)),
             None => self.fresh.front().map(|fresh| (*fresh, SimTime::ZERO)),
@@ -251,14 +251,14 @@ impl Toppar {
     }
 
     /// Removes the first message that awaits a retry.
-    pub fn pop_returned(&mut self) -> Option<Returned> {
+    pub(crate) fn pop_returned(&mut self) -> Option<Returned> {
         let returned = self.returned.pop_front()?;
         self.queued.remove(&returned.message);
         Some(returned)
     }
 
     /// Takes the first fresh message, with its number.
-    pub fn pop_fresh(&mut self) -> Option<(u64, Message)> {
+    pub(crate) fn pop_fresh(&mut self) -> Option<(u64, Message)> {
         let ordinal = self.first_fresh();
         let message = self.fresh.pop_front()?;
         self.queued.remove(&message);
@@ -272,12 +272,12 @@ impl Toppar {
     }
 
     /// Moves `msgq` to the thread's `xmitq`, which here only resets `arrived`.
-    pub fn take_over(&mut self) {
+    pub(crate) fn take_over(&mut self) {
         self.arrived = Tally::default();
     }
 
     /// Requeues messages in ordinal order.
-    pub fn put_back(&mut self, messages: &[Returned]) {
+    pub(crate) fn put_back(&mut self, messages: &[Returned]) {
         // In reverse order, every message is inserted at the same index.
         for returned in messages.iter().rev() {
             self.queued.add(&returned.message);

@@ -112,7 +112,7 @@ enum CallRequestKind {
 
 /// Whether an abort needs another epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Bump {
+pub(crate) enum Bump {
     /// It does not.
     No,
     /// It does (`txn_requires_epoch_bump`).
@@ -188,7 +188,7 @@ impl Transactions {
 
     /// Whether messages of a partition may be sent (`rd_kafka_txn_may_send_msg`,
     /// `rd_kafka_txn_toppar_may_send_msg`).
-    pub fn lets_pass(&self, toppar_index: u32) -> bool {
+    pub(crate) fn lets_pass(&self, toppar_index: u32) -> bool {
         self.state.sends() && self.memberships.of(toppar_index) == Membership::In
     }
 
@@ -204,7 +204,7 @@ impl Transactions {
     }
 
     /// A partition was removed from its topic.
-    pub fn leave(&mut self, toppar_index: u32) {
+    pub(crate) fn leave(&mut self, toppar_index: u32) {
         self.memberships.set(toppar_index, Membership::Out);
     }
 
@@ -230,7 +230,7 @@ impl Transactions {
     }
 
     /// A message failed (`rd_kafka_dr_msgq`).
-    pub fn count_failed(&mut self, messages: u64) {
+    pub(crate) fn count_failed(&mut self, messages: u64) {
         self.failed += messages;
     }
 }

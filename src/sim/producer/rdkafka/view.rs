@@ -32,7 +32,7 @@ impl Rdkafka {
     }
 
     /// The queue and what is in it.
-    pub fn queue_view(&self, now: SimTime) -> QueueView {
+    pub(crate) fn queue_view(&self, now: SimTime) -> QueueView {
         let limits = &self.settings.queue;
         let mut view = QueueView {
             messages: self.queue.messages,
@@ -99,12 +99,12 @@ impl Rdkafka {
     }
 
     /// Producer id and epoch, once assigned.
-    pub fn producer_id(&self) -> Option<(i64, i16)> {
+    pub(crate) fn producer_id(&self) -> Option<(i64, i16)> {
         self.producer_ids.current()
     }
 
     /// A snapshot of the client's transaction state.
-    pub fn transaction_view(&self) -> Option<TransactionalClientView> {
+    pub(crate) fn transaction_view(&self) -> Option<TransactionalClientView> {
         let own = self.transactions.as_ref()?;
         Some(own.view(self.me))
     }
@@ -121,7 +121,7 @@ impl Rdkafka {
     }
 
     /// Topics that the client has metadata for.
-    pub fn topics_known(&self) -> u32 {
+    pub(crate) fn topics_known(&self) -> u32 {
         let known = super::partitioning::TopicState::Known;
         self.topics
             .values()

@@ -24,7 +24,7 @@ const RENEWAL_PERCENT: u64 = 90;
 
 /// The progress of one connection's setup or re-authentication.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Handshake {
+pub(crate) struct Handshake {
     steps_done: u8,
     is_renewal: bool,
     /// The outcome of the step in flight.

@@ -62,7 +62,7 @@ struct Activity {
 
 /// The outcome for a message that is due to arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Arrival {
+pub(crate) enum Arrival {
     Passes,
     /// It waits in a [`Stall`].
     Held,
@@ -75,16 +75,16 @@ pub enum Arrival {
 
 /// One direction of one connection that makes no progress, with everything sent on it since.
 #[derive(Clone, Debug)]
-pub struct Stall {
-    pub socket: Socket,
-    pub direction: Direction,
+pub(crate) struct Stall {
+    pub(crate) socket: Socket,
+    pub(crate) direction: Direction,
     /// When the first message should have arrived.
     due: SimTime,
     /// When all of them arrive; unknown while the link is cut.
     pub until: Option<SimTime>,
     pub messages: Vec<Message>,
     /// Whether the sender closed the connection, and its kernel gave up before the link healed.
-    pub is_abandoned: bool,
+    pub(crate) is_abandoned: bool,
 }
 
 impl Stall {

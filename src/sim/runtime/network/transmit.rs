@@ -67,11 +67,11 @@ struct Queue {
 
 /// When a message leaves and arrives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Transit {
+pub(crate) struct Transit {
     /// The last byte is on the wire.
     pub written: SimTime,
     /// The last byte is at the other end.
-    pub arrives: SimTime,
+    pub(crate) arrives: SimTime,
 }
 
 impl Queue {
@@ -151,7 +151,7 @@ impl DirectionState {
 impl Network {
     /// Sends a message without records, which no window holds up.
     #[inline]
-    pub fn transmit(
+    pub(crate) fn transmit(
         &mut self,
         socket: Socket,
         direction: Direction,
@@ -162,7 +162,7 @@ impl Network {
     }
 
     /// Sends `bytes` at `now`, at most `window` of them per round trip.
-    pub fn transmit_within(
+    pub(crate) fn transmit_within(
         &mut self,
         window: Option<u32>,
         (socket, direction): (Socket, Direction),
@@ -314,7 +314,7 @@ impl Network {
 
     /// Whether the receiver's bandwidth is limited. A producer receives too little to notice.
     #[inline]
-    pub fn limits_ingress(&self, link: LinkIndex, direction: Direction) -> bool {
+    pub(crate) fn limits_ingress(&self, link: LinkIndex, direction: Direction) -> bool {
         let host = || self.links[link.0 as usize].hosts[1 - direction as usize];
         self.has_limited_hosts
             && self.hosts[host() as usize].bandwidth.is_some()
@@ -322,7 +322,7 @@ impl Network {
     }
 
     /// When a message whose last byte is due at `now` has passed the receiver's interface.
-    pub fn receive(
+    pub(crate) fn receive(
         &mut self,
         (link, direction): (LinkIndex, Direction),
         now: SimTime,
@@ -395,7 +395,12 @@ impl Network {
 
     /// The share of recent time in which a sender waited for its window to open.
     #[inline]
-    pub fn window_closed_share(&self, link: LinkIndex, direction: Direction, now: SimTime) -> f64 {
+    pub(crate) fn window_closed_share(
+        &self,
+        link: LinkIndex,
+        direction: Direction,
+        now: SimTime,
+    ) -> f64 {
         let state = &self.direction_states[link.0 as usize * 2 + direction as usize];
         let cold = self.has_closed_windows.then_some(&state.cold);
         let cold = cold.and_then(Option::as_ref);
@@ -408,7 +413,7 @@ impl Network {
     }
 
     /// How busy a broker's interface has been, in its busier direction.
-    pub fn broker_utilization(&self, broker: BrokerIndex, now: SimTime) -> f64 {
+    pub(crate) fn broker_utilization(&self, broker: BrokerIndex, now: SimTime) -> f64 {
         self.hosts[1 + broker.index()].utilization(now)
     }
 }

@@ -11,7 +11,7 @@ use crate::sim::cache::prefetch_at;
 
 /// Names a timer.
 #[derive(Clone, Copy, Debug)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// Of the Produce request in this slot.
     Purgatory(u32),
     /// Of the consumer's Fetch request in this slot.

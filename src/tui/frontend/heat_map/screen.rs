@@ -69,7 +69,6 @@ pub(super) fn draw(
 fn draw_title(buffer: &mut Buffer, pane: Rect, (name, value): (&str, &str), theme: &Theme) {
     let name = text::fit(name, pane.width.saturating_sub(6), theme.glyphs.ellipsis);
     let title = Title {
-        theme,
         name: Span::styled(name, theme.styles.frame.title).into(),
         value: Span::styled(value, theme.styles.text.dim).into(),
     };

@@ -2,16 +2,13 @@
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, LazyLock};
 
 use super::Input;
+use crate::os::interrupt::ENDING_FLAG;
 
 /// `SIGHUP`. A lost terminal exits with this number on every platform.
 pub(crate) const HANG_UP: i32 = 1;
-
-/// Set by the signals that end the dashboard, for work that cannot await [`Signals`]. It exists
-/// once they have been opened, since their default actions never return after that.
-pub(crate) static ENDING_FLAG: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
 /// While set, signals have their default actions again, although their handlers stay installed.
 static HAS_DEFAULTS: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);

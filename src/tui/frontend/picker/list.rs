@@ -187,7 +187,7 @@ fn draw_list(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
         picker.entries.len()
     );
     let value = Line::from(Span::styled(count, theme.styles.text.dim));
-    (&Title { theme, name, value }).render(outline, buffer);
+    (&Title { name, value }).render(outline, buffer);
 }
 
 fn draw_item(buffer: &mut Buffer, line: Rect, picker: &Picker, item: Item<'_>, is_chosen: bool) {
@@ -258,7 +258,6 @@ fn draw_error(buffer: &mut Buffer, body: Rect, picker: &Picker) {
     Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
     let name = Line::from(Span::styled("Invalid scenario", theme.styles.frame.title));
     (&Title {
-        theme,
         name,
         value: Line::default(),
     })

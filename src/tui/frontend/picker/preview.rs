@@ -48,7 +48,6 @@ pub(super) fn draw(buffer: &mut Buffer, outline: Rect, picker: &Picker) {
     };
     let title = text::visible(title).into_owned();
     (&Title {
-        theme,
         name: Line::from(Span::styled(title, theme.styles.frame.title)),
         value: Line::from(theme.dim(value)),
     })

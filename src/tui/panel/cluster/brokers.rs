@@ -42,7 +42,7 @@ pub(super) const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
 
 /// One broker.
 #[derive(Clone, Debug, PartialEq)]
-pub struct BrokerRow {
+pub(crate) struct BrokerRow {
     /// Kafka's node id.
     pub id: String,
     /// The broker's rack, if it has one.
@@ -50,11 +50,11 @@ pub struct BrokerRow {
     /// The state of its process and of its registration with the controller.
     pub state: BrokerState,
     /// Partitions that it leads.
-    pub leaders: u32,
+    pub(crate) leaders: u32,
     /// Requests that await a response.
     pub requests: u32,
     /// The time that its disk needs to finish the queued writes.
-    pub backlog: SimSpan,
+    pub(crate) backlog: SimSpan,
     /// Bytes appended per second.
     pub appended: Option<f64>,
 }

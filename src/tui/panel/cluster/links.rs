@@ -38,15 +38,15 @@ pub(super) enum Refusal {
 
 /// One producer's link and connection to one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LinkCell {
+pub(crate) struct LinkCell {
     /// The state of the network link.
     pub link: LinkState,
     /// The connection on it, if there is one.
-    pub connection: Option<ConnectionState>,
+    pub(crate) connection: Option<ConnectionState>,
     /// The number of in-flight requests.
     pub in_flight: u32,
     /// Whether a broker's throttle time keeps the client from sending.
-    pub is_throttled: bool,
+    pub(crate) is_throttled: bool,
 }
 
 impl Cluster<'_> {

@@ -261,11 +261,7 @@ pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let factor = if is_java { f64::from(threads) } else { 1.0 };
     let actual = Metric::own(producer, OwnMetric::TrueWaitShare);
     let reported = Metric::client(producer, ProducerMetric::BufferpoolWaitRatio);
-    let top = top_for(
-        scene
-            .peak(reported.into())
-            .max(factor * scene.peak(actual.into())),
-    );
+    let top = top_for(scene.peak(reported).max(factor * scene.peak(actual)));
     let scale = Scale::Linear(top);
 
     let mut bars = Bars::new(theme, values(actual, &|it| factor * mean(it)), scale);

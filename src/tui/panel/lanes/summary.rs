@@ -204,7 +204,6 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
 pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     let theme = scene.theme();
     let title = Title {
-        theme,
         name: Line::from(vec![
             theme.dim("now "),
             Span::styled(clock(scene, scene.now()), theme.styles.text.strong),

@@ -126,7 +126,6 @@ impl<'a> Partitions<'a> {
         Self {
             theme: scene.theme(),
             rows: read_rows(scene, views, lags),
-            unread: 0,
             cause: None,
             spread: least_even.map(|load| load.spread),
             scope: least_even

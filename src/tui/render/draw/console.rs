@@ -51,5 +51,5 @@ fn title<'a>(model: &'a Model, console: &Console) -> Title<'a> {
     let mut name = Line::from(Span::styled("Console", style));
     name.extend(console.watch.iter().map(|it| theme.dim(format!(" {it}"))));
     let value = theme.dim(hints.join(", ")).into();
-    Title { theme, name, value }
+    Title { name, value }
 }

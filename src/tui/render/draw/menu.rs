@@ -61,7 +61,6 @@ pub(super) fn draw(
         name.push_span(Span::styled(search, theme.styles.text.accent));
     }
     (&Title {
-        theme,
         name,
         value: Line::default(),
     })

@@ -94,7 +94,7 @@ impl Overlay {
         };
         let name = Span::styled(&self.title, theme.styles.frame.title_focused).into();
         let value = Span::styled(more, theme.styles.text.dim).into();
-        (&Title { theme, name, value }).render(outline, buffer);
+        (&Title { name, value }).render(outline, buffer);
         let left = self.left.min(self.left_max());
         let lines = &self.lines[usize::from(first)..];
         wide_lines::draw(buffer, theme, outline, lines, left);

@@ -158,11 +158,7 @@ fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel, rows: &[RowKey])
         width = width.saturating_sub(text::width(label) + 1);
     }
     let value = panel.value(width);
-    Title {
-        theme: scene.theme(),
-        name,
-        value,
-    }
+    Title { name, value }
 }
 
 /// ` 3 of 12`, if a table hides rows. `rows` has the key of each of its lines.

@@ -22,7 +22,7 @@ fn cells(count: usize) -> u16 {
 
 impl Scene<'_> {
     /// The number of rows that the run has for each pane.
-    pub fn wants(&self) -> Wants {
+    pub(crate) fn wants(&self) -> Wants {
         let config = self.initial_config();
         let partitions = match self.pane_view(Pane::Partitions) {
             View::Topics => config.topics.len(),

@@ -56,7 +56,7 @@ pub fn template() -> String {
 }
 
 /// A JSON schema of the file.
-pub fn schema() -> String {
+pub(crate) fn schema() -> String {
     let table = |properties: Map<String, Value>| json!({ "type": "object", "additionalProperties": false, "properties": properties });
     let texts = |help: &str| json!({ "description": help, "type": ["string", "array"], "items": { "type": "string" } });
     let settings = Setting::value_variants().iter();

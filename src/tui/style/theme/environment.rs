@@ -4,20 +4,20 @@ use super::{Charset, Colors};
 
 /// The environment variables that describe the terminal's capabilities.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Environment {
+pub(crate) struct Environment {
     /// `NO_COLOR`: any non-empty value means no colour.
-    pub no_color: Option<String>,
+    pub(crate) no_color: Option<String>,
     /// `COLORTERM`: `truecolor` or `24bit`.
-    pub colorterm: Option<String>,
+    pub(crate) colorterm: Option<String>,
     /// `TERM`.
     pub term: Option<String>,
     /// The first of `LC_ALL`, `LC_CTYPE` and `LANG` that is set and not empty.
-    pub locale: Option<String>,
+    pub(crate) locale: Option<String>,
 }
 
 impl Environment {
     /// Reads this process's environment.
-    pub fn of_process() -> Self {
+    pub(crate) fn of_process() -> Self {
         let get = |name: &str| std::env::var(name).ok();
         let set = |name: &&&str| std::env::var(name).is_ok_and(|value| !value.is_empty());
         Self {
@@ -39,12 +39,12 @@ impl Environment {
     }
 
     /// Whether `TERM` is `dumb`: the terminal cannot move its cursor.
-    pub fn is_dumb(&self) -> bool {
+    pub(crate) fn is_dumb(&self) -> bool {
         self.term.as_deref() == Some("dumb")
     }
 
     /// How many colours may be used.
-    pub fn colors(&self) -> Colors {
+    pub(crate) fn colors(&self) -> Colors {
         let term = self.term.as_deref().unwrap_or("");
         let colorterm = self.colorterm.as_deref().unwrap_or("");
         let forbidden = self
@@ -64,7 +64,7 @@ impl Environment {
     }
 
     /// The character set: Unicode if the locale names UTF-8, and otherwise ASCII.
-    pub fn charset(&self) -> Charset {
+    pub(crate) fn charset(&self) -> Charset {
         let locale = self.locale.as_deref().unwrap_or("").to_ascii_lowercase();
         if locale.contains("utf-8") || locale.contains("utf8") {
             Charset::Unicode

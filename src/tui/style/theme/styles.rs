@@ -7,17 +7,17 @@ use ratatui::style::{Color, Modifier, Style};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Styles {
     /// The default foreground and background of every cell.
-    pub screen: Style,
+    pub(crate) screen: Style,
     /// Text.
     pub text: TextStyles,
     /// Pane borders and titles.
-    pub frame: FrameStyles,
+    pub(crate) frame: FrameStyles,
     /// Severity levels.
     pub tone: ToneStyles,
     /// The batch states within `buffer.memory`.
     pub buffer: BufferStyles,
     /// Charts.
-    pub chart: ChartStyles,
+    pub(crate) chart: ChartStyles,
 }
 
 /// Text styles.
@@ -26,30 +26,30 @@ pub struct TextStyles {
     /// Body text.
     pub plain: Style,
     /// Secondary text: units, labels and past items.
-    pub dim: Style,
+    pub(crate) dim: Style,
     /// An important value or name.
-    pub strong: Style,
+    pub(crate) strong: Style,
     /// Column headings.
-    pub heading: Style,
+    pub(crate) heading: Style,
     /// The product's one accent: keys, current values.
-    pub accent: Style,
+    pub(crate) accent: Style,
     /// The screen's subject: the scenario's name, and the playhead on its timeline.
     pub subject: Style,
     /// The selected line.
-    pub selected: Style,
+    pub(crate) selected: Style,
 }
 
 /// Styles of pane borders and titles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct FrameStyles {
+pub(crate) struct FrameStyles {
     /// Borders.
     pub line: Style,
     /// The focused pane's border.
-    pub line_focused: Style,
+    pub(crate) line_focused: Style,
     /// A pane's name.
     pub title: Style,
     /// The focused pane's name.
-    pub title_focused: Style,
+    pub(crate) title_focused: Style,
     /// A pane's current value.
     pub value: Style,
 }
@@ -58,7 +58,7 @@ pub struct FrameStyles {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ToneStyles {
     /// Healthy.
-    pub good: Style,
+    pub(crate) good: Style,
     /// A warning.
     pub warn: Style,
     /// An error.
@@ -71,28 +71,28 @@ pub struct BufferStyles {
     /// Batches on the wire or at the broker.
     pub in_flight: Style,
     /// Batches waiting to be drained.
-    pub ready: Style,
+    pub(crate) ready: Style,
     /// Batches that still accept records.
     pub open: Style,
     /// Batches waiting to be sent again.
     pub retrying: Style,
     /// Free memory.
-    pub free: Style,
+    pub(crate) free: Style,
 }
 
 /// Chart styles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ChartStyles {
+pub(crate) struct ChartStyles {
     /// Axes and their labels.
-    pub axis: Style,
+    pub(crate) axis: Style,
     /// A metric as the real client would report it.
-    pub reading: Style,
+    pub(crate) reading: Style,
     /// The true value, which only the simulator knows.
-    pub truth: Style,
+    pub(crate) truth: Style,
     /// Faults.
     pub fault: Style,
     /// Thresholds.
-    pub threshold: Style,
+    pub(crate) threshold: Style,
 }
 
 impl Styles {
@@ -130,7 +130,7 @@ impl Styles {
 }
 
 /// Parses a style such as `bold red` or `black on #ffd75f`; the error is the invalid word.
-pub fn parse_style(text: &str) -> Result<Style, &str> {
+pub(crate) fn parse_style(text: &str) -> Result<Style, &str> {
     let color = |word| str::parse::<Color>(word).map_err(|_no_color| word);
     let mut style = Style::new();
     let mut words = text.split_whitespace();

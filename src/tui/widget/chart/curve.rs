@@ -4,10 +4,10 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use super::{Chart, Sample, Shape, stack};
+use super::{Chart, Sample, stack};
 use crate::tui::style::text;
 use crate::tui::style::theme::{Marker, Theme};
-use crate::tui::widget::raster::{DOTS_X, DOTS_Y, Raster};
+use crate::tui::widget::raster::{self, DOTS_X, DOTS_Y, Raster};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stroke {
@@ -31,7 +31,9 @@ impl Stroke {
             (Self::Dashed, Marker::Ascii) => '~',
             (Self::Dashed, Marker::Block | Marker::Dot) => '╌',
             (Self::Thin, Marker::Block | Marker::Dot) => '·',
-            _ => Shape::Line.glyph(marker, bits),
+            (_, Marker::Braille) => raster::braille(bits),
+            (_, Marker::Block) => raster::block(bits),
+            (_, Marker::Dot) => '•',
         }
     }
 }

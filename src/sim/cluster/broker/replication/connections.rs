@@ -74,7 +74,7 @@ impl Cluster {
 
     /// Reconnects both fetchers of a link after a backoff, when the link has lost data or stalled
     /// for longer than `replica.socket.timeout.ms`.
-    pub fn on_replica_link_restored(
+    pub(crate) fn on_replica_link_restored(
         &mut self,
         ctx: &mut Context<'_>,
         (a, b): (BrokerIndex, BrokerIndex),

@@ -15,7 +15,7 @@ impl ProducerStates {
     }
 
     /// When each producer id last wrote.
-    pub fn last_writes(&self) -> BTreeMap<i64, SimTime> {
+    pub(crate) fn last_writes(&self) -> BTreeMap<i64, SimTime> {
         let producers = self.now.producers.iter();
         producers
             .map(|(&id, state)| (id, state.batches.last_write()))

@@ -23,7 +23,7 @@ use crate::sim::time::{SimSpan, SimTime};
 
 impl Client {
     /// A transactional call of the application.
-    pub fn transact(&mut self, ctx: &Context<'_>, call: &Call) -> Transacted {
+    pub(crate) fn transact(&mut self, ctx: &Context<'_>, call: &Call) -> Transacted {
         if self.closing != Closing::No {
             let text = crate::kafka::message::PRODUCER_CLOSED;
             return Transacted::Threw(Exception::shared(ExceptionClass::IllegalState, text));
@@ -63,7 +63,7 @@ impl Client {
     }
 
     /// Takes the result of the blocked call, once known.
-    pub fn transacted(&mut self, ctx: &Context<'_>) -> Option<Outcome> {
+    pub(crate) fn transacted(&mut self, ctx: &Context<'_>) -> Option<Outcome> {
         let manager = self.transaction.as_mut()?;
         manager.awaited.as_ref()?.outcome.as_ref()?;
         let Awaited { operation, outcome } = manager.awaited.take()?;
@@ -76,7 +76,7 @@ impl Client {
 
     /// Times out a transactional call after `max.block.ms`. The operation continues, and except for
     /// offsets the same call can be repeated to wait for it.
-    pub fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception> {
+    pub(crate) fn transaction_timed_out(&mut self, operation: AwaitedOperation) -> Arc<Exception> {
         let version = self.settings.version;
         let text = message::timeout_awaiting(version, self.settings.max_block_ms, operation);
         let keeps_result = match operation {

@@ -14,25 +14,25 @@ use crate::sim::time::SimTime;
 
 /// A request that is to be sent (`TxnRequestHandler`).
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TxnRequest {
+pub(crate) struct TxnRequest {
     /// The API and its arguments.
     pub kind: TxnRequestKind,
     /// Whether it is a retry, which waits for the backoff.
-    pub attempt: Attempt,
+    pub(crate) attempt: Attempt,
     /// Whether a call waits for its outcome.
-    pub is_for: Requester,
+    pub(crate) is_for: Requester,
 }
 
 /// Whether a request was tried before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Attempt {
+pub(crate) enum Attempt {
     First,
     Retry,
 }
 
 /// The originator of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Requester {
+pub(crate) enum Requester {
     /// The blocked application call.
     Call,
     /// The client itself.
@@ -41,7 +41,7 @@ pub enum Requester {
 
 /// A transactional request's API and arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TxnRequestKind {
+pub(crate) enum TxnRequestKind {
     FindCoordinator(CoordinatorType),
     /// With producer id and epoch when the client has them and wants another epoch.
     InitProducerId(Option<ProducerIdAndEpoch>),
@@ -61,14 +61,14 @@ pub enum TxnRequestKind {
 
 /// The kind of coordinator to find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CoordinatorType {
+pub(crate) enum CoordinatorType {
     Transaction,
     Group,
 }
 
 /// The progress of the current request.
 #[derive(Clone, Debug)]
-pub enum RequestProgress {
+pub(crate) enum RequestProgress {
     /// The thread waits for the node to be ready, until a deadline.
     AwaitingNode(TxnRequest, Slot, SimTime),
     /// Any node will do; the thread waits for this one, which was already being connected.
@@ -82,7 +82,7 @@ pub enum RequestProgress {
 }
 
 /// The result of `next_request`.
-pub enum NextRequest {
+pub(crate) enum NextRequest {
     Request(TxnRequest),
     /// A request was dropped without being sent; there may be more.
     GivenUp,
@@ -112,7 +112,7 @@ impl TxnRequest {
     }
 
     /// The coordinator that must receive it; `None` if any broker will do.
-    pub fn coordinator(&self) -> Option<CoordinatorType> {
+    pub(crate) fn coordinator(&self) -> Option<CoordinatorType> {
         match self.kind {
             TxnRequestKind::FindCoordinator(_) => None,
             TxnRequestKind::CommitOffsets => Some(CoordinatorType::Group),

@@ -31,7 +31,7 @@ const STEPS_MAX: u32 = 1_000;
 
 /// Whether the sender may send Produce requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Serving {
+pub(crate) enum Serving {
     /// They may.
     Data,
     /// It may not: it is waiting on transactional work.

@@ -141,7 +141,7 @@ impl TransactionManager {
 
     /// A batch failed for good, or `send()` ended in an exception
     /// (`maybeTransitionToErrorState`).
-    pub fn on_failed(&mut self, error: &Arc<Exception>) {
+    pub(crate) fn on_failed(&mut self, error: &Arc<Exception>) {
         if is_fatal(error, self.client) {
             return self.fatal(Arc::clone(error));
         }

@@ -54,12 +54,12 @@ impl State {
     }
 
     /// Whether `produce()` takes messages in it (`txn_may_enq`).
-    pub const fn takes(self) -> bool {
+    pub(crate) const fn takes(self) -> bool {
         matches!(self, Self::InTransaction)
     }
 
     /// Whether messages may be sent in it.
-    pub const fn sends(self) -> bool {
+    pub(crate) const fn sends(self) -> bool {
         matches!(self, Self::InTransaction | Self::BeginCommit)
     }
 }

@@ -52,7 +52,7 @@ pub(super) fn update(model: &mut Model, msg: &Msg) {
         Msg::Captions if model.hides_captions() => model.settings.captions = Switch::On,
         Msg::Captions => model.settings.captions = Switch::Off,
         Msg::OpenFilter => open_filter(model),
-        Msg::Sort => model.panes.sort(),
+        Msg::Sort => model.panes.cycle_order(),
         Msg::Reverse => {
             let order = &mut model.panes.focused_mut().order;
             *order = order.reversed();
