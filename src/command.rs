@@ -2,8 +2,8 @@
 //! `do`, the `:` prompt, the journal and playbook hints.
 //!
 //! A line is split into shell words, parsed by one clap definition, and resolved against the run's
-//! [`Names`] into a [`Command`]. Completion and the reference use the same definition. Invariants:
-//! [`render`] and [`parse`] are inverses; every error carries its span in the line.
+//! names into an operation. Completion and the reference use the same definition. Invariants:
+//! rendering and parsing are inverses; every [`Problem`] carries its span in the line.
 
 mod complete;
 mod deferred;

@@ -2,8 +2,8 @@
 //!
 //! The standard library generates about 8 KB of machine code for every call of `sort_by` or
 //! `collect` into a `BTreeMap`, and about as much for every combination of key and value types.
-//! kdrill has hundreds of each. Public interfaces keep the standard types, and hot loops keep the
-//! standard sorts.
+//! kdrill has hundreds of each, which would lengthen every build. Hot loops keep the standard
+//! sorts.
 
 mod chunks;
 mod map;

@@ -131,12 +131,18 @@ pub(crate) fn decoded(source: Box<dyn Read>) -> Box<dyn Read> {
     )
 }
 
-fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
-    if kind != FileKind::Data && bytes.contains(&0) {
-        return Err(invalid(
+/// Refuses bytes that no text has. UTF-16 without a byte order mark would pass as UTF-8 otherwise.
+pub(crate) fn check_text(bytes: &[u8]) -> io::Result<()> {
+    match memchr::memchr(0, bytes) {
+        Some(_) => Err(invalid(
             "it is not a text file in UTF-8, or in UTF-16 with a byte order mark",
-        ));
+        )),
+        None => Ok(()),
     }
+}
+
+fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
+    check_text(&bytes)?;
     let text = match kind {
         FileKind::Import | FileKind::State => detected(&bytes),
         FileKind::Scenario | FileKind::Data | FileKind::Script => utf8(bytes)?,

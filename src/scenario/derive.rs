@@ -194,7 +194,6 @@ impl Scenario {
     /// The same scenario without its opening view, captions, lesson and challenge.
     #[doc(hidden)]
     #[must_use]
-    #[doc(hidden)]
     pub fn without_presentation(mut self) -> Self {
         (self.view, self.narration, self.lesson, self.challenge) = Default::default();
         self

@@ -3,6 +3,8 @@
 use std::io::{self, ErrorKind, Read};
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use crate::os::input::check_text;
+
 /// The maximum length of a line: the default of `max.request.size`.
 pub(crate) const LINE_BYTES_MAX: usize = 1024 * 1024;
 /// The size of one read.
@@ -104,6 +106,7 @@ impl<'a, R: Read> Lines<'a, R> {
                 result => break result.map_err(LineError::Unread)?,
             }
         };
+        check_text(&self.buffer[self.end..][..read]).map_err(LineError::Unread)?;
         self.end += read;
         self.bytes_read += read as u64;
         self.is_at_end = read == 0;

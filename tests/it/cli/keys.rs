@@ -53,6 +53,13 @@ fn json(output: &Output) -> Value {
 }
 
 #[test]
+fn a_key_list_in_utf_16_without_a_byte_order_mark_is_refused() {
+    let output = piped(b"a\0\n\0b\0\n\0", &["--file", "-"]);
+    assert_eq!(code(&output), 2);
+    assert!(stderr(&output).contains("UTF-16 with a byte order mark"));
+}
+
+#[test]
 fn help_has_examples() {
     insta::assert_snapshot!("help", stdout(&keys(&["--help"])));
 }

@@ -248,9 +248,9 @@ fact_kinds! {
 
     // The kinds from here on are asides.
     AlertFiring = "alert-firing", Fact::AlertFiring(..) => Error,
-        [], "A Prometheus rule began to fire. Not in traces.";
+        [], "A Prometheus rule began to fire.";
     AlertResolved = "alert-resolved", Fact::AlertResolved(_) => Notice,
-        [], "It stopped firing. Not in traces.";
+        [], "It stopped firing.";
     ConfigNotSimulated = "config-not-simulated", Fact::ConfigNotSimulated(_) => Notice,
         [], "A configuration key was accepted but is not simulated.";
     FaultEnded = "fault-ended", Fact::OperationReverted(_) => Notice,
@@ -258,7 +258,7 @@ fact_kinds! {
     MarkerSkipped = "marker-skipped", Fact::MarkerSkipped(_) => Warning,
         [Topic], "A coordinator sent no marker to a partition without a leader (from Kafka 4.3).";
     RuleProblem = "rule-problem", Fact::RuleProblem(..) => Warning,
-        [], "A Prometheus rule cannot be evaluated or finds no series. Not in traces.";
+        [], "A Prometheus rule cannot be evaluated or finds no series.";
     StaticMemberRejoined = "static-member-rejoined", Fact::StaticMemberRejoined(_) => Notice,
         [Consumer], "A static member took its assignment back without a rebalance.";
     TopicAutoCreated = "topic-auto-created", Fact::TopicAutoCreated(_) => Notice,
