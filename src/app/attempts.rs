@@ -1,4 +1,4 @@
-//! The history of `kdrill rehearse`: the last [`ATTEMPTS_MAX`] results, kept in the user's state
+//! The history of `kdrill rehearse`: the last `ATTEMPTS_MAX` results, kept in the user's state
 //! directory to compare a new attempt with.
 //!
 //! The file is written atomically. An unreadable or invalid file never stops a rehearsal.

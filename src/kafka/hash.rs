@@ -12,7 +12,7 @@ const GROUP_SHIFT: u32 = 24;
 
 /// 32-bit murmur2 of a key, as the Java client computes it.
 ///
-/// Source: `Utils.murmur2`. The result is signed because Java's is; use [`to_positive`] before
+/// Source: `Utils.murmur2`. The result is signed because Java's is; use `to_positive` before
 /// taking a remainder.
 pub fn murmur2(key: &[u8]) -> i32 {
     let mut hash = SEED ^ key.len() as u32;

@@ -128,7 +128,7 @@ pub struct Problems {
 }
 
 impl Problems {
-    /// The problems that are kept (see [`PROBLEMS_MAX`]).
+    /// The problems that are kept (see `PROBLEMS_MAX`).
     pub fn iter(&self) -> impl Iterator<Item = &Problem> {
         self.list.iter()
     }

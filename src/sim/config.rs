@@ -366,7 +366,7 @@ pub(crate) enum OnFenced {
 /// Records per second over time.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Rate {
-    /// As fast as `send()` returns; the engine tries [`RATE_MAX`].
+    /// As fast as `send()` returns; the engine tries `RATE_MAX`.
     Max,
     /// Steps in time order; before the first, nothing is sent.
     Steps(Vec<RateStep>),

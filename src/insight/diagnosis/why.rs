@@ -1,7 +1,7 @@
 //! Root-cause analysis for the `why` command: builds causal chains from a symptom, such as a
 //! blocked producer, back to the fault, setting or excessive load behind it.
 //!
-//! Each link is one [`Effect`], and explaining it yields the next. Chains are built from the
+//! Each link is one `Effect`, and explaining it yields the next. Chains are built from the
 //! current views, facts and configuration, so they explain the present state.
 //!
 //! Invariants: a query changes nothing; a chain never names an effect twice, so it ends.

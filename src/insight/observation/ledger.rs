@@ -7,8 +7,8 @@
 //!
 //! Invariants:
 //! - A healthy run of any length takes two counters per producer and partition.
-//! - `sent = acknowledged + failed + abandoned + pending`; see [`Account::imbalance`].
-//! - An entry that exceeds [`RUNS_MAX`] intervals settles its older half: it keeps only totals. A
+//! - `sent = acknowledged + failed + abandoned + pending`; see `Account::imbalance`.
+//! - An entry that exceeds `RUNS_MAX` intervals settles its older half: it keeps only totals. A
 //!   later result for a settled ordinal is taken at face value, and counted in [`Tally::late`].
 //!
 //! Simplification: with `acks=0`, an acknowledged record that is in no log may still be in flight.

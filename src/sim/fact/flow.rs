@@ -11,7 +11,7 @@ pub enum Flow {
     Appended(Appended),
     /// A client completed a batch successfully: its callbacks ran.
     Acknowledged(Acknowledged),
-    /// A client failed a batch (a [`Fact::BatchFailed`] says why).
+    /// A client failed a batch (a `Fact::BatchFailed` says why).
     Failed {
         /// The producer of the records.
         producer: ProducerIndex,

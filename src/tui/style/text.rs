@@ -126,7 +126,7 @@ pub(crate) fn wrap(text: &str, cells: u16) -> Vec<String> {
     crate::text::wrap::lines(&spaced, cells.into())
 }
 
-/// Returns a line unchanged if it fits, keeping its alignment; otherwise applies [`wrap`].
+/// Returns a line unchanged if it fits, keeping its alignment; otherwise applies `wrap`.
 pub fn fold(line: &str, cells: u16) -> Vec<String> {
     if width(line) <= cells {
         vec![line.to_owned()]

@@ -1,11 +1,11 @@
 //! The event log: a run's most recent events, and the markers for the dashboard's time axis.
 //!
 //! Invariants:
-//! - At most [`ENTRIES_MAX`] entries and [`MARKERS_MAX`] markers are kept. Dropped ones are
+//! - At most `ENTRIES_MAX` entries and `MARKERS_MAX` markers are kept. Dropped ones are
 //!   counted.
 //! - A fact that repeats the previous entry (same kind, producer and exception) increments its
 //!   count, so a flood of refusals does not evict the log. Likewise for a recent marker, unless
-//!   more than [`MARK_PAUSE`] has passed since its last repeat.
+//!   more than `MARK_PAUSE` has passed since its last repeat.
 
 mod bursts;
 
