@@ -11,14 +11,27 @@ use kdrill::sim::config::ClientConfig;
 
 use crate::support::sandbox::{Printed, SECRET, Sandbox, fixtures};
 
+/// `new` copies no address, so clients are compared with this one.
+const ADDRESS: &str = "config.bootstrap.servers=kafka:9092";
+
 fn client(sandbox: &Sandbox, file: &str) -> ClientConfig {
     let set = [
         &format!("producer.p.config-file={file}"),
+        &format!("producer.p.{ADDRESS}"),
         "producer.p.load=[]",
     ];
     let loaded = sandbox.open("base.toml", &set);
     assert!(!format!("{loaded:?}").contains(SECRET), "{file}");
     loaded.config.producers[0].client.clone()
+}
+
+/// The first client of a scenario that `new` wrote.
+fn first_client(sandbox: &Sandbox, file: &str) -> ClientConfig {
+    let scenario = sandbox.open(file, &[]);
+    let set = format!("producer.{}.{ADDRESS}", scenario.config.producers[0].name);
+    sandbox.open(file, &[&set]).config.producers[0]
+        .client
+        .clone()
 }
 
 /// The client of a file with one producer, on which `lint`, `new` and `config-file` must agree.
@@ -29,14 +42,8 @@ fn agreed(name: &str, text: &str) -> (ClientConfig, Printed) {
     let client = client(&sandbox, name);
     for (flag, file) in [("", "refers.toml"), ("--inline", "copies.toml")] {
         sandbox.run(&format!("new --properties {name} {flag} -o {file}"), 0);
-        let loaded = sandbox.open(file, &[]);
-        let clients = loaded
-            .config
-            .producers
-            .iter()
-            .map(|it| &it.client)
-            .collect::<Vec<_>>();
-        assert_eq!(clients, [&client], "{file}");
+        assert_eq!(sandbox.open(file, &[]).config.producers.len(), 1, "{file}");
+        assert_eq!(first_client(&sandbox, file), client, "{file}");
     }
     let acks = match client.acks() {
         Some(Acks::None) => "acks=0:",
@@ -69,11 +76,7 @@ fn every_format_gives_the_same_client_in_lint_new_and_config_file() {
                 .has("40 ms");
             // A pipe has no extension to go by, and its settings are copied.
             sandbox.pipe(sandbox.read(&name), "new --properties - -o new.toml", 0);
-            assert_eq!(
-                sandbox.open("new.toml", &[]).config.producers[0].client,
-                client,
-                "{name}"
-            );
+            assert_eq!(first_client(&sandbox, "new.toml"), client, "{name}");
             sandbox.run("run new.toml --until 1s", 3);
             sandbox.run(&format!("check {name}"), 2);
         }

@@ -3,7 +3,7 @@
 
 use kdrill::kafka::settings::Acks;
 
-use super::agreed;
+use super::{agreed, first_client};
 use crate::support::sandbox::Sandbox;
 
 const UNLIMITED: u32 = 2_147_483_647;
@@ -78,10 +78,12 @@ fn the_version_names_the_release_of_kafka_python() {
         "new --properties p.py --version 1.4.7 --inline -o b.toml",
         0,
     );
-    let client = |file, set| sandbox.open(file, set).config.producers[0].client.clone();
-    assert_eq!(client("a.toml", &[]), client("b.toml", &[]));
-    let changed = client("a.toml", &["producer.app.config.linger.ms=20"]);
-    let it = changed.java().unwrap();
+    assert_eq!(
+        first_client(&sandbox, "a.toml"),
+        first_client(&sandbox, "b.toml")
+    );
+    let changed = sandbox.open("a.toml", &["producer.app.config.linger.ms=20"]);
+    let it = changed.config.producers[0].client.java().unwrap();
     assert_eq!((it.retries, it.delivery_timeout_ms), (0, 30_020));
 }
 

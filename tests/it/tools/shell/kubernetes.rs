@@ -165,6 +165,7 @@ fn heap_options_resize_every_brokers_heap() {
 fn only_a_real_clone_belongs_to_the_deployment_of_its_original() {
     let scenario = crate::support::written(
         "scenario = { title = 'Clones', duration = '60s' }
+        cluster = { brokers = 3 }
         topic = [{ name = 't', partitions = 1 }]
         producer = [{ name = 'git-clone', load = [{ topic = 't', rate = 1 }] }]",
     );
