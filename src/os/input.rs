@@ -7,14 +7,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
-use encoding_rs::Encoding;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
 use crate::compact::SortedMap;
 use crate::text::strings::escaped;
-
-/// The bytes from which an imported file's encoding is detected, at about 4 MB/s.
-const SAMPLE_BYTES: usize = 16 << 10;
 
 /// The kind of an input file, which determines its size limit and encodings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,8 +140,8 @@ pub(crate) fn check_text(bytes: &[u8]) -> io::Result<()> {
 fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
     check_text(&bytes)?;
     let text = match kind {
-        FileKind::Import | FileKind::State => detected(&bytes),
-        FileKind::Scenario | FileKind::Data | FileKind::Script => utf8(bytes)?,
+        FileKind::Import => detected(&bytes),
+        FileKind::Scenario | FileKind::Data | FileKind::Script | FileKind::State => utf8(bytes)?,
     };
     Ok(match (text.contains('\r'), text.contains('\n')) {
         (false, _) => text,
@@ -154,13 +150,10 @@ fn decode(bytes: Vec<u8>, kind: FileKind) -> io::Result<String> {
     })
 }
 
-/// The text in the encoding that `chardetng` finds, from the first character beyond ASCII on.
+/// The text in the encoding that `chardetng` finds.
 fn detected(bytes: &[u8]) -> String {
-    // The letters before that character count towards the guess.
-    let rest = &bytes[Encoding::ascii_valid_up_to(bytes).saturating_sub(2)..];
-    let sample = &rest[..rest.len().min(SAMPLE_BYTES)];
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
-    detector.feed(sample, sample.len() == rest.len());
+    detector.feed(bytes, true);
     // A Western European domain favours ISO 8859-1, the encoding of Java's properties files.
     let encoding = detector.guess(Some(b"de"), Utf8Detection::Allow);
     encoding.decode_without_bom_handling(bytes).0.into_owned()
@@ -250,12 +243,16 @@ mod tests {
     }
 
     #[test]
-    fn a_long_import_is_decoded_wherever_its_sample_begins_and_ends() {
-        let ascii = "a".repeat(2 * SAMPLE_BYTES);
-        let latin = [ascii.as_bytes(), b" f\xfcr"].concat();
-        assert!(detected(&latin).ends_with(" für"));
-        // The sample ends within a character.
-        let wide = format!("{ascii}{}", "€".repeat(SAMPLE_BYTES));
-        assert_eq!(detected(wide.as_bytes()), wide);
+    fn latin_1_far_behind_the_first_special_character_is_not_replaced() {
+        // The first two bytes are also one character of UTF-8.
+        let text = format!("# Â°\n{}# für\n", "acks=all\n".repeat(5_000));
+        let bytes = encoding_rs::mem::encode_latin1_lossy(&text);
+        assert_eq!(read_bytes(&bytes, FileKind::Import).unwrap(), text);
+    }
+
+    #[test]
+    fn a_state_file_that_is_not_utf_8_is_damaged() {
+        let error = read_bytes(b"caf\xe9\n", FileKind::State).unwrap_err();
+        assert_eq!(error.kind(), ErrorKind::InvalidData);
     }
 }
