@@ -84,6 +84,13 @@ pub fn validate(
     }
 }
 
+impl BrokerSettings {
+    /// The default settings of a broker of this version.
+    pub fn defaults(version: KafkaVersion) -> Self {
+        settings(&Values::read(table(), version, &[]).0)
+    }
+}
+
 /// The note about a key that this version does not have yet.
 fn too_new(version: KafkaVersion, name: &str) -> Option<Note> {
     let (major, minor) = find(name).filter(|key| !key.is_known_to(version))?.since;
@@ -219,14 +226,21 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_configuration_yields_the_defaults_of_every_line() {
+    fn an_empty_configuration_is_valid_in_every_line() {
         let lines = (3..=9).map(|it| (3, it)).chain((0..=4).map(|it| (4, it)));
         for (major, minor) in lines {
             let version = KafkaVersion::new(major, minor, 0);
             let (settings, notes) = validate(version, &[]).unwrap();
-            assert_eq!(settings, BrokerSettings::defaults(version));
+            let verifies = settings.transactions.partition_verification;
+            assert_eq!(verifies, version.at_least(3, 6));
             assert_eq!(notes, []);
         }
+    }
+
+    #[test]
+    fn a_default_broker_gives_topics_their_defaults() {
+        let broker = BrokerSettings::defaults(KafkaVersion::DEFAULT);
+        assert_eq!(broker.topic_defaults, TopicSettings::defaults());
     }
 
     #[test]

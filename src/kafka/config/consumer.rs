@@ -29,6 +29,8 @@ const HEARTBEAT: &str = "heartbeat.interval.ms";
 const OFFSET_RESET: &str = "auto.offset.reset";
 const SESSION: &str = "session.timeout.ms";
 const STRATEGY: &str = "partition.assignment.strategy";
+/// The connection setup timeout before 2.7, where it cannot be set.
+const SETUP_TIMEOUT_FIXED: ExponentialBackoff = ExponentialBackoff::new(10_000, 30_000);
 
 /// Every key of a Java consumer, of whatever version, in the order in which the client checks
 /// them.
@@ -69,56 +71,59 @@ pub fn validate(
     }
 }
 
+impl ConsumerSettings {
+    /// The default settings of a consumer of this version.
+    pub fn defaults(version: KafkaVersion) -> Self {
+        let (settings, _) = validate(version, &[]).expect("the defaults are valid");
+        settings
+    }
+}
+
 /// The settings before key-specific rules are applied.
 fn settings(
     version: KafkaVersion,
     values: &Values<'_>,
     pairs: &[(String, String)],
 ) -> ConsumerSettings {
-    let default = ConsumerSettings::defaults(version);
-    let ms = |name: &str, default_ms: u64| values.clamped(name).unwrap_or(default_ms);
-    let retry = backoff(values, "retry.backoff", default.retry_backoff);
+    let retry = backoff(values, "retry.backoff");
     let client_id = values.text("client.id").filter(|id| !id.is_empty());
     ConsumerSettings {
         version,
         transport: ClientTransport::of(Component::Consumer, pairs),
         client_id: client_id.map(str::to_owned),
-        session_timeout_ms: ms(SESSION, default.session_timeout_ms).max(1),
-        heartbeat_interval_ms: ms(HEARTBEAT, default.heartbeat_interval_ms).max(1),
-        max_poll_interval_ms: ms("max.poll.interval.ms", default.max_poll_interval_ms),
-        max_poll_records: values.unsigned_or("max.poll.records", default.max_poll_records),
-        fetch: fetch(values, default.fetch),
+        session_timeout_ms: values.or_zero::<u64>(SESSION).max(1),
+        heartbeat_interval_ms: values.or_zero::<u64>(HEARTBEAT).max(1),
+        max_poll_interval_ms: values.or_zero("max.poll.interval.ms"),
+        max_poll_records: values.or_zero("max.poll.records"),
+        fetch: fetch(values),
         auto_commit_interval_ms: values
             .is_true(AUTO_COMMIT)
-            .then(|| ms("auto.commit.interval.ms", 5000)),
-        offset_reset: default.offset_reset,
-        assignors: default.assignors,
-        metadata_max_age_ms: ms("metadata.max.age.ms", default.metadata_max_age_ms),
+            .then(|| values.or_zero("auto.commit.interval.ms")),
+        offset_reset: OffsetReset::Latest,
+        assignors: Vec::new(),
+        metadata_max_age_ms: values.or_zero("metadata.max.age.ms"),
         topic_creation: match values.flag("allow.auto.create.topics") {
             Some(false) => TopicCreation::Forbidden,
             _ => TopicCreation::Allowed,
         },
-        request_timeout_ms: ms("request.timeout.ms", default.request_timeout_ms),
+        request_timeout_ms: values.or_zero("request.timeout.ms"),
         retry_backoff: ExponentialBackoff::for_retries(version, retry.initial_ms, retry.max_ms),
-        reconnect_backoff: reconnect(values, default.reconnect_backoff),
-        connection_setup_timeout: backoff(
-            values,
-            "socket.connection.setup.timeout",
-            default.connection_setup_timeout,
-        ),
-        metrics: metrics(values, default.metrics),
+        reconnect_backoff: reconnect(values),
+        connection_setup_timeout: if version.at_least(2, 7) {
+            backoff(values, "socket.connection.setup.timeout")
+        } else {
+            SETUP_TIMEOUT_FIXED
+        },
+        metrics: metrics(values),
     }
 }
 
-fn fetch(values: &Values<'_>, default: FetchSettings) -> FetchSettings {
+fn fetch(values: &Values<'_>) -> FetchSettings {
     FetchSettings {
-        min_bytes: values.unsigned_or("fetch.min.bytes", default.min_bytes),
-        max_bytes: values.unsigned_or("fetch.max.bytes", default.max_bytes),
-        max_wait_ms: values
-            .clamped("fetch.max.wait.ms")
-            .unwrap_or(default.max_wait_ms),
-        max_partition_bytes: values
-            .unsigned_or("max.partition.fetch.bytes", default.max_partition_bytes),
+        min_bytes: values.or_zero("fetch.min.bytes"),
+        max_bytes: values.or_zero("fetch.max.bytes"),
+        max_wait_ms: values.or_zero("fetch.max.wait.ms"),
+        max_partition_bytes: values.or_zero("max.partition.fetch.bytes"),
         isolation: match values.text("isolation.level") {
             Some("read_committed") => IsolationLevel::ReadCommitted,
             _ => IsolationLevel::ReadUncommitted,
@@ -127,8 +132,8 @@ fn fetch(values: &Values<'_>, default: FetchSettings) -> FetchSettings {
 }
 
 /// `CommonClientConfigs.postProcessReconnectBackoffConfigs`.
-fn reconnect(values: &Values<'_>, default: ExponentialBackoff) -> ExponentialBackoff {
-    let configured = backoff(values, "reconnect.backoff", default);
+fn reconnect(values: &Values<'_>) -> ExponentialBackoff {
+    let configured = backoff(values, "reconnect.backoff");
     if values.is_set("reconnect.backoff.ms") && !values.is_set("reconnect.backoff.max.ms") {
         return ExponentialBackoff::constant(configured.initial_ms);
     }
@@ -173,16 +178,15 @@ fn assignors(
     settings: &mut ConsumerSettings,
     problems: &mut Vec<ConfigProblem>,
 ) {
-    if !values.are_read(&[STRATEGY]) || !values.is_set(STRATEGY) {
+    if !values.are_read(&[STRATEGY]) {
         return;
     }
-    let mut chosen = Vec::new();
     for class in values.list(STRATEGY) {
         let known = Assignor::ALL
             .into_iter()
             .find(|known| known.class() == class);
         if let Some(assignor) = known {
-            chosen.push(assignor);
+            settings.assignors.push(assignor);
             continue;
         }
         let text = format!("{class} ClassNotFoundException exception occurred");
@@ -196,7 +200,6 @@ fn assignors(
         );
         problems.push(raised(ExceptionClass::IllegalState, STRATEGY, text));
     }
-    settings.assignors = chosen;
 }
 
 /// `ConsumerConfig.checkUnsupportedConfigsPostProcess`; the new protocol (KIP-848) is not
@@ -278,9 +281,14 @@ mod tests {
 
     #[test]
     fn an_empty_configuration_yields_the_defaults_of_its_version() {
-        for version in [KafkaVersion::DEFAULT, KafkaVersion::new(2, 8, 0)] {
+        for (version, session_ms, assignors) in [
+            (KafkaVersion::DEFAULT, 45_000, 2),
+            (KafkaVersion::OLDEST_CLIENT, 10_000, 1),
+        ] {
             let (settings, notes) = validate(version, &[]).expect("valid");
-            assert_eq!(settings, ConsumerSettings::defaults(version));
+            assert_eq!(settings.session_timeout_ms, session_ms);
+            assert_eq!(settings.assignors.len(), assignors);
+            assert_eq!(settings.connection_setup_timeout, SETUP_TIMEOUT_FIXED);
             assert!(notes.is_empty(), "{notes:?}");
         }
     }

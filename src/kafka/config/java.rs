@@ -52,6 +52,22 @@ pub fn validate(
     version: KafkaVersion,
     pairs: &[(String, String)],
 ) -> Result<(JavaProducerSettings, Vec<Note>), Vec<ConfigProblem>> {
+    let outcome = check(version, pairs);
+    if outcome.problems.is_empty() {
+        Ok((outcome.settings, outcome.notes))
+    } else {
+        Err(outcome.problems)
+    }
+}
+
+impl JavaProducerSettings {
+    /// The default settings of a producer of this version.
+    pub fn defaults(version: KafkaVersion) -> Self {
+        check(version, &[]).settings
+    }
+}
+
+fn check(version: KafkaVersion, pairs: &[(String, String)]) -> rules::Outcome {
     let (values, problems) = Values::read(table(), version, pairs);
     let mut notes: Vec<Note> = pairs
         .iter()
@@ -68,11 +84,7 @@ pub fn validate(
         notes,
     };
     rules::apply(version, &values, pairs, &mut outcome);
-    if outcome.problems.is_empty() {
-        Ok((outcome.settings, outcome.notes))
-    } else {
-        Err(outcome.problems)
-    }
+    outcome
 }
 
 /// Whether the key is for the class in `partitioner.class`.

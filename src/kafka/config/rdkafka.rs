@@ -73,6 +73,22 @@ pub fn validate(
     version: RdkafkaVersion,
     pairs: &[(String, String)],
 ) -> Result<(RdkafkaProducerSettings, Vec<Note>), Vec<ConfigProblem>> {
+    let outcome = check(version, pairs);
+    if outcome.problems.is_empty() {
+        Ok((outcome.settings, outcome.notes))
+    } else {
+        Err(outcome.problems)
+    }
+}
+
+impl RdkafkaProducerSettings {
+    /// The default settings of a producer of this release.
+    pub fn defaults(version: RdkafkaVersion) -> Self {
+        check(version, &[]).settings
+    }
+}
+
+fn check(version: RdkafkaVersion, pairs: &[(String, String)]) -> rules::Outcome<'_> {
     let mut given = Given::default();
     for (name, raw) in pairs {
         given.set(name, raw);
@@ -101,11 +117,7 @@ pub fn validate(
         written,
     };
     rules::apply(&values, &mut outcome);
-    if outcome.problems.is_empty() {
-        Ok((outcome.settings, outcome.notes))
-    } else {
-        Err(outcome.problems)
-    }
+    outcome
 }
 
 /// The settings after replacing all properties with `pairs`. The release is kept, as is the absence

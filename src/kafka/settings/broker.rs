@@ -1,6 +1,5 @@
 //! The effective settings of a Kafka broker, including its controller role and coordinators.
 
-use super::super::version::KafkaVersion;
 use super::topic::TopicSettings;
 
 /// The effective settings of one broker.
@@ -122,94 +121,4 @@ pub struct GroupSettings {
     pub(crate) offsets_replication_factor: u16,
     /// `group.initial.rebalance.delay.ms`.
     pub(crate) initial_rebalance_delay_ms: u64,
-}
-
-impl BrokerSettings {
-    /// The default settings of a broker of this version.
-    pub const fn defaults(version: KafkaVersion) -> Self {
-        let mut settings = Self {
-            num_partitions: 1,
-            default_replication_factor: 1,
-            auto_create_topics: true,
-            controlled_shutdown: true,
-            requests: RequestSettings::defaults(),
-            replication: ReplicationSettings::defaults(),
-            controller: ControllerSettings::defaults(),
-            transactions: TransactionSettings::defaults(),
-            groups: GroupSettings {
-                offsets_num_partitions: 50,
-                offsets_replication_factor: 3,
-                initial_rebalance_delay_ms: 3000,
-            },
-            retention_check_interval_ms: 300_000,
-            topic_defaults: TopicSettings::defaults(),
-        };
-        if version.major < 4 {
-            settings.topic_defaults.timestamp_after_max_ms = i64::MAX as u64;
-            let transactions = &mut settings.transactions;
-            transactions.partition_verification = version.major == 3 && version.minor >= 6;
-            if version.major < 3 || version.minor < 4 {
-                transactions.producer_id_expiration_ms = transactions.id_expiration_ms;
-            }
-        }
-        settings
-    }
-}
-
-impl RequestSettings {
-    const fn defaults() -> Self {
-        Self {
-            num_io_threads: 8,
-            queued_max_requests: 500,
-            request_timeout_ms: 30_000,
-            connections_max_idle_ms: 600_000,
-            quota_window_num: 11,
-            quota_window_size_seconds: 1,
-        }
-    }
-}
-
-impl ReplicationSettings {
-    const fn defaults() -> Self {
-        Self {
-            lag_time_max_ms: 30_000,
-            fetch_wait_max_ms: 500,
-            fetch_max_bytes: 1_048_576,
-            fetch_response_max_bytes: 10_485_760,
-            fetch_backoff_ms: 1000,
-        }
-    }
-}
-
-impl ControllerSettings {
-    const fn defaults() -> Self {
-        Self {
-            broker_heartbeat_interval_ms: 2000,
-            broker_session_timeout_ms: 9000,
-            auto_leader_rebalance: true,
-            leader_imbalance_check_interval_seconds: 300,
-            unclean_leader_election_interval_ms: 300_000,
-            append_linger_ms: 25,
-            election_timeout_ms: 1000,
-            fetch_timeout_ms: 2000,
-        }
-    }
-}
-
-impl TransactionSettings {
-    const fn defaults() -> Self {
-        Self {
-            state_log_num_partitions: 50,
-            state_log_replication_factor: 3,
-            state_log_min_isr: 2,
-            max_timeout_ms: 900_000,
-            id_expiration_ms: 604_800_000,
-            abort_timed_out_interval_ms: 10_000,
-            partition_verification: true,
-            add_partitions_retry_backoff_ms: 20,
-            add_partitions_retry_backoff_max_ms: 100,
-            producer_id_expiration_ms: 86_400_000,
-            producer_id_expiration_check_interval_ms: 600_000,
-        }
-    }
 }

@@ -1,12 +1,8 @@
-//! The effective settings of a Java consumer, and their defaults by version.
-//!
-//! Invariant: [`ConsumerSettings::defaults`] equals what an empty configuration yields for that
-//! version, which a test in `config::consumer` checks.
+//! The effective settings of a Java consumer.
 
 use super::super::backoff::ExponentialBackoff;
 use super::super::version::KafkaVersion;
 use super::producer::MetricsSettings;
-use crate::kafka::config::catalog::Component;
 use crate::kafka::transport::ClientTransport;
 
 /// The effective settings of one Java consumer.
@@ -148,48 +144,6 @@ impl Assignor {
 }
 
 impl ConsumerSettings {
-    /// The default settings of a consumer of this version.
-    pub fn defaults(version: KafkaVersion) -> Self {
-        let assignors = if version.at_least(3, 0) {
-            vec![Assignor::Range, Assignor::CooperativeSticky]
-        } else {
-            vec![Assignor::Range]
-        };
-        Self {
-            version,
-            client_id: None,
-            session_timeout_ms: if version.at_least(3, 0) {
-                45_000
-            } else {
-                10_000
-            },
-            heartbeat_interval_ms: 3000,
-            max_poll_interval_ms: 300_000,
-            max_poll_records: 500,
-            fetch: FetchSettings {
-                min_bytes: 1,
-                max_bytes: 52_428_800,
-                max_wait_ms: 500,
-                max_partition_bytes: 1_048_576,
-                isolation: IsolationLevel::ReadUncommitted,
-            },
-            auto_commit_interval_ms: Some(5000),
-            offset_reset: OffsetReset::Latest,
-            assignors,
-            metadata_max_age_ms: 300_000,
-            topic_creation: TopicCreation::Allowed,
-            request_timeout_ms: 30_000,
-            retry_backoff: ExponentialBackoff::for_retries(version, 100, 1000),
-            reconnect_backoff: ExponentialBackoff::new(50, 1000),
-            connection_setup_timeout: ExponentialBackoff::new(10_000, 30_000),
-            metrics: MetricsSettings {
-                num_samples: 2,
-                sample_window_ms: 30_000,
-            },
-            transport: ClientTransport::of(Component::Consumer, &[]),
-        }
-    }
-
     /// Whether all partitions are given up before the group rebalances: as soon as one of the
     /// assignors needs it (`ConsumerCoordinator`: the highest protocol that all support).
     pub(crate) fn is_eager(&self) -> bool {

@@ -1,7 +1,4 @@
-//! The effective settings of a Java producer, and their defaults by version.
-//!
-//! Invariant: [`JavaProducerSettings::defaults`] equals what an empty configuration yields for that
-//! version, which a test in `config::java` checks.
+//! The effective settings of a Java producer.
 
 use std::sync::Arc;
 
@@ -9,7 +6,6 @@ use super::super::backoff::ExponentialBackoff;
 use super::super::custom_partitioner::CustomPartitioner;
 use super::super::hash::murmur2_partition;
 use super::super::version::KafkaVersion;
-use crate::kafka::config::catalog::Component;
 use crate::kafka::transport::ClientTransport;
 
 /// The effective settings of one Java producer.
@@ -208,50 +204,6 @@ pub struct MetricsSettings {
     pub sample_window_ms: u64,
 }
 
-impl JavaProducerSettings {
-    /// The default settings of a producer of this version.
-    pub fn defaults(version: KafkaVersion) -> Self {
-        Self {
-            version,
-            client_id: None,
-            client_rack: None,
-            acks: if version.at_least(3, 0) {
-                Acks::All
-            } else {
-                Acks::Leader
-            },
-            idempotence: version.is_idempotent_by_default(),
-            transactional_id: None,
-            transaction_timeout_ms: 60_000,
-            max_in_flight: 5,
-            retries: i32::MAX as u32,
-            retry_backoff_ms: 100,
-            retry_backoff: ExponentialBackoff::for_retries(version, 100, 1000),
-            delivery_timeout_ms: 120_000,
-            request_timeout_ms: 30_000,
-            max_block_ms: 60_000,
-            linger_ms: if version.at_least(4, 0) { 5 } else { 0 },
-            batch_size: 16_384,
-            buffer_memory: 33_554_432,
-            max_request_size: 1_048_576,
-            compression: Compression {
-                codec: CompressionType::None,
-                level: None,
-            },
-            partitioner: PartitionerSettings::defaults(version),
-            metadata: MetadataSettings::defaults(version),
-            reconnect_backoff: ExponentialBackoff::new(50, 1000),
-            connection_setup_timeout: connection_setup_timeout(version),
-            connections_max_idle_ms: 540_000,
-            metrics: MetricsSettings {
-                num_samples: 2,
-                sample_window_ms: 30_000,
-            },
-            transport: ClientTransport::of(Component::Producer, &[]),
-        }
-    }
-}
-
 impl PartitionerSettings {
     /// The default rule of a version.
     pub fn defaults(version: KafkaVersion) -> Self {
@@ -263,9 +215,7 @@ impl PartitionerSettings {
             preferred_rack: None,
         }
     }
-}
 
-impl PartitionerSettings {
     /// The partition of every record with this key; `None` if the key alone does not decide.
     pub(crate) fn partition_of(&self, key: &[u8], partitions: u32) -> Option<u32> {
         match &self.class {
@@ -302,34 +252,6 @@ impl PartitionerClass {
             Self::KeylessRoundRobin
         }
     }
-}
-
-impl MetadataSettings {
-    /// The defaults of a version.
-    pub fn defaults(version: KafkaVersion) -> Self {
-        let since_4_0 = version.at_least(4, 0);
-        Self {
-            max_age_ms: 300_000,
-            max_idle_ms: 300_000,
-            recovery: if since_4_0 {
-                RecoveryStrategy::Rebootstrap
-            } else {
-                RecoveryStrategy::None
-            },
-            rebootstrap_trigger_ms: since_4_0.then_some(300_000),
-        }
-    }
-}
-
-fn connection_setup_timeout(version: KafkaVersion) -> Option<ExponentialBackoff> {
-    let max_ms = if version.at_least(2, 8) {
-        30_000
-    } else {
-        127_000
-    };
-    version
-        .at_least(2, 7)
-        .then_some(ExponentialBackoff::new(10_000, max_ms))
 }
 
 #[cfg(test)]

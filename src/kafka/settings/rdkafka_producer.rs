@@ -1,13 +1,11 @@
-//! The effective settings of a librdkafka producer, and their defaults.
+//! The effective settings of a librdkafka producer.
 //!
 //! Invariants: a configured number that means "no limit" or "never" is `None` here; times are
-//! milliseconds except [`RdkafkaProducerSettings::linger_us`];
-//! [`RdkafkaProducerSettings::defaults`] equals what an empty configuration yields.
+//! milliseconds except [`RdkafkaProducerSettings::linger_us`].
 
 use super::super::rdkafka_partitioner::RdkafkaPartitioner;
 use super::super::rdkafka_version::RdkafkaVersion;
-use super::producer::{Acks, Compression, CompressionType, RecoveryStrategy};
-use crate::kafka::config::catalog::Component;
+use super::producer::{Acks, Compression, RecoveryStrategy};
 use crate::kafka::transport::ClientTransport;
 
 /// The effective settings of one librdkafka producer.
@@ -208,70 +206,4 @@ pub enum MissingTopics {
     Create,
     /// Report it as missing.
     Report,
-}
-
-impl RdkafkaProducerSettings {
-    /// The default settings of a producer of this release.
-    pub fn defaults(version: RdkafkaVersion) -> Self {
-        Self {
-            version,
-            client_id: "rdkafka".to_owned(),
-            queue: RdkafkaQueueSettings {
-                messages_max: Some(100_000),
-                value_bytes_max: 1_073_741_824,
-            },
-            linger_us: 5_000,
-            batch_messages_max: 10_000,
-            batch_size_bytes: 1_000_000,
-            message_max_bytes: 1_000_000,
-            backpressure_requests_max: 1,
-            max_in_flight: 1_000_000,
-            retries: i32::MAX as u32,
-            retry_backoff_ms: 100,
-            retry_backoff_max_ms: 1_000,
-            sticky_linger_ms: 10,
-            delivery_reports: DeliveryReports::All,
-            compression: Compression {
-                codec: CompressionType::None,
-                level: None,
-            },
-            idempotence: RdkafkaIdempotence::Off,
-            transactional_id: None,
-            transaction_timeout_ms: 60_000,
-            acks: RequiredAcks::Valid(Acks::All),
-            request_timeout_ms: 30_000,
-            message_timeout_ms: Some(300_000),
-            partitioner: RdkafkaPartitioner::ConsistentRandom,
-            queuing: QueuingStrategy::Fifo,
-            connections: RdkafkaConnectionSettings::DEFAULT,
-            metadata: RdkafkaMetadataSettings::DEFAULT,
-            statistics_interval_ms: None,
-            transport: ClientTransport::of(Component::Librdkafka, &[]),
-        }
-    }
-}
-
-impl RdkafkaConnectionSettings {
-    /// The default settings.
-    pub(crate) const DEFAULT: Self = Self {
-        socket_timeout_ms: 60_000,
-        socket_fails_max: Some(1),
-        setup_timeout_ms: 30_000,
-        reconnect_backoff_ms: 100,
-        reconnect_backoff_max_ms: 10_000,
-        idle_max_ms: None,
-    };
-}
-
-impl RdkafkaMetadataSettings {
-    /// The default settings.
-    pub(crate) const DEFAULT: Self = Self {
-        refresh_interval_ms: Some(300_000),
-        max_age_ms: 900_000,
-        refresh_fast_interval_ms: 100,
-        propagation_max_ms: 30_000,
-        recovery: RecoveryStrategy::Rebootstrap,
-        rebootstrap_trigger_ms: 300_000,
-        missing_topics: MissingTopics::Create,
-    };
 }

@@ -1,7 +1,6 @@
 //! Converts a Java producer's parsed configuration values to the settings that the engine uses.
 //!
-//! Invariant: if a value is missing, because the version lacks the key or the value was rejected,
-//! the version's default applies.
+//! A rejected value gets a placeholder, since the settings are then discarded.
 
 use super::super::super::backoff::ExponentialBackoff;
 use super::super::super::settings::{
@@ -15,49 +14,45 @@ use super::PARTITIONER_CLASS;
 use crate::kafka::config::catalog::Component;
 use crate::kafka::transport::ClientTransport;
 
+/// `metadata.max.idle.ms` before 2.5, where it cannot be set.
+const METADATA_IDLE_FIXED_MS: u64 = 300_000;
+
 /// The settings before cross-key rules are applied.
 pub(super) fn settings(
     version: KafkaVersion,
     values: &Values,
     pairs: &[(String, String)],
 ) -> JavaProducerSettings {
-    let default = JavaProducerSettings::defaults(version);
-    let ms = |name, default_ms: u64| values.clamped(name).unwrap_or(default_ms);
-    let retry = backoff(values, "retry.backoff", default.retry_backoff);
+    let retry = backoff(values, "retry.backoff");
     JavaProducerSettings {
         version,
         transport: ClientTransport::of(Component::Producer, pairs),
         client_id: client_id(values),
         client_rack: text(values, "client.rack"),
-        acks: values.text("acks").map_or(default.acks, acks),
-        idempotence: values
-            .flag("enable.idempotence")
-            .unwrap_or(default.idempotence),
+        acks: values.text("acks").map_or(Acks::All, acks),
+        idempotence: values.is_true("enable.idempotence"),
         transactional_id: text(values, "transactional.id"),
-        transaction_timeout_ms: ms("transaction.timeout.ms", default.transaction_timeout_ms),
-        max_in_flight: values.unsigned_or(
-            "max.in.flight.requests.per.connection",
-            default.max_in_flight,
-        ),
-        retries: values.unsigned_or("retries", default.retries),
+        transaction_timeout_ms: values.or_zero("transaction.timeout.ms"),
+        max_in_flight: values.or_zero("max.in.flight.requests.per.connection"),
+        retries: values.or_zero("retries"),
         retry_backoff_ms: retry.initial_ms,
         retry_backoff: ExponentialBackoff::for_retries(version, retry.initial_ms, retry.max_ms),
-        delivery_timeout_ms: ms("delivery.timeout.ms", default.delivery_timeout_ms),
-        request_timeout_ms: ms("request.timeout.ms", default.request_timeout_ms),
-        max_block_ms: ms("max.block.ms", default.max_block_ms),
-        linger_ms: ms("linger.ms", default.linger_ms),
-        batch_size: values.unsigned_or("batch.size", default.batch_size).max(1),
-        buffer_memory: values.unsigned_or("buffer.memory", default.buffer_memory),
-        max_request_size: values.unsigned_or("max.request.size", default.max_request_size),
+        delivery_timeout_ms: values.or_zero("delivery.timeout.ms"),
+        request_timeout_ms: values.or_zero("request.timeout.ms"),
+        max_block_ms: values.or_zero("max.block.ms"),
+        linger_ms: values.or_zero("linger.ms"),
+        batch_size: values.or_zero::<u32>("batch.size").max(1),
+        buffer_memory: values.or_zero("buffer.memory"),
+        max_request_size: values.or_zero("max.request.size"),
         compression: compression(values),
-        partitioner: partitioner(values, &default),
-        metadata: metadata(values, default.metadata),
-        reconnect_backoff: backoff(values, "reconnect.backoff", default.reconnect_backoff),
-        connection_setup_timeout: default
-            .connection_setup_timeout
-            .map(|timeout| backoff(values, "socket.connection.setup.timeout", timeout)),
+        partitioner: partitioner(version, values),
+        metadata: metadata(values),
+        reconnect_backoff: backoff(values, "reconnect.backoff"),
+        connection_setup_timeout: version
+            .at_least(2, 7)
+            .then(|| backoff(values, "socket.connection.setup.timeout")),
         connections_max_idle_ms: values.unsigned_or("connections.max.idle.ms", u64::MAX),
-        metrics: metrics(values, default.metrics),
+        metrics: metrics(values),
     }
 }
 
@@ -80,25 +75,17 @@ fn client_id(values: &Values) -> Option<String> {
 }
 
 /// The pair of keys `PREFIX.ms` and `PREFIX.max.ms`.
-pub(in super::super) fn backoff(
-    values: &Values,
-    prefix: &str,
-    default: ExponentialBackoff,
-) -> ExponentialBackoff {
+pub(in super::super) fn backoff(values: &Values, prefix: &str) -> ExponentialBackoff {
     ExponentialBackoff {
-        initial_ms: values
-            .clamped(&format!("{prefix}.ms"))
-            .unwrap_or(default.initial_ms),
-        max_ms: values
-            .clamped(&format!("{prefix}.max.ms"))
-            .unwrap_or(default.max_ms),
+        initial_ms: values.or_zero(&format!("{prefix}.ms")),
+        max_ms: values.or_zero(&format!("{prefix}.max.ms")),
     }
 }
 
-pub(in super::super) fn metrics(values: &Values, default: MetricsSettings) -> MetricsSettings {
+pub(in super::super) fn metrics(values: &Values) -> MetricsSettings {
     MetricsSettings {
-        num_samples: values.unsigned_or("metrics.num.samples", default.num_samples),
-        sample_window_ms: values.unsigned_or("metrics.sample.window.ms", default.sample_window_ms),
+        num_samples: values.or_zero("metrics.num.samples"),
+        sample_window_ms: values.or_zero("metrics.sample.window.ms"),
     }
 }
 
@@ -122,11 +109,11 @@ fn compression(values: &Values) -> Compression {
     }
 }
 
-fn partitioner(values: &Values, default: &JavaProducerSettings) -> PartitionerSettings {
+fn partitioner(version: KafkaVersion, values: &Values) -> PartitionerSettings {
     let class = values
         .text(PARTITIONER_CLASS)
-        .and_then(|class| class_names::partitioner(class, default.version))
-        .unwrap_or_else(|| default.partitioner.class.clone());
+        .and_then(|class| class_names::partitioner(class, version))
+        .unwrap_or_else(|| PartitionerClass::default_of(version));
     let is_built_in = class == PartitionerClass::BuiltIn;
     let flag = |name| is_built_in && values.is_true(name);
     let rack = values
@@ -141,15 +128,14 @@ fn partitioner(values: &Values, default: &JavaProducerSettings) -> PartitionerSe
     }
 }
 
-fn metadata(values: &Values, default: MetadataSettings) -> MetadataSettings {
+fn metadata(values: &Values) -> MetadataSettings {
     let recovery = match values.text("metadata.recovery.strategy") {
         Some(text) if text.eq_ignore_ascii_case("rebootstrap") => RecoveryStrategy::Rebootstrap,
-        Some(_) => RecoveryStrategy::None,
-        None => default.recovery,
+        _ => RecoveryStrategy::None,
     };
     MetadataSettings {
-        max_age_ms: values.unsigned_or("metadata.max.age.ms", default.max_age_ms),
-        max_idle_ms: values.unsigned_or("metadata.max.idle.ms", default.max_idle_ms),
+        max_age_ms: values.or_zero("metadata.max.age.ms"),
+        max_idle_ms: values.unsigned_or("metadata.max.idle.ms", METADATA_IDLE_FIXED_MS),
         recovery,
         rebootstrap_trigger_ms: values.unsigned("metadata.recovery.rebootstrap.trigger.ms"),
     }

@@ -39,18 +39,16 @@ fn refusals(version: &str, config: &str) -> Vec<String> {
 }
 
 #[test]
-fn an_empty_configuration_yields_the_defaults_of_every_version() {
+fn an_empty_configuration_is_valid_in_every_version() {
     for version in [
         "2.1.0", "2.3.1", "2.4.0", "2.5.0", "2.6.0", "2.7.0", "2.8.2", "3.0.0", "3.0.1", "3.1.0",
         "3.2.0", "3.3.0", "3.6.2", "3.7.0", "3.8.0", "3.9.1", "4.0.0", "4.1.0", "4.2.0", "4.3.0",
         "4.4.0",
     ] {
         let (settings, notes) = check(version, "").unwrap();
-        assert_eq!(
-            settings,
-            JavaProducerSettings::defaults(settings.version),
-            "{version}"
-        );
+        let is_idempotent = settings.version.is_idempotent_by_default();
+        assert_eq!(settings.idempotence, is_idempotent, "{version}");
+        assert_eq!(settings.metadata.max_idle_ms, 300_000, "{version}");
         assert_eq!(notes, [], "{version}");
     }
 }

@@ -24,7 +24,6 @@ pub(super) fn settings(
     values: &Values,
     pairs: &[(String, String)],
 ) -> RdkafkaProducerSettings {
-    let default = RdkafkaProducerSettings::defaults(version);
     RdkafkaProducerSettings {
         version,
         transport: ClientTransport::of(Component::Librdkafka, pairs),
@@ -33,9 +32,7 @@ pub(super) fn settings(
             messages_max: limit(values, "queue.buffering.max.messages"),
             value_bytes_max: values.or_zero::<u64>("queue.buffering.max.kbytes") * BYTES_PER_KBYTE,
         },
-        linger_us: values
-            .double("queue.buffering.max.ms")
-            .map_or(default.linger_us, linger_us),
+        linger_us: values.double("queue.buffering.max.ms").map_or(0, linger_us),
         batch_messages_max: values.or_zero("batch.num.messages"),
         batch_size_bytes: values.or_zero("batch.size"),
         message_max_bytes: values.or_zero("message.max.bytes"),
@@ -54,13 +51,15 @@ pub(super) fn settings(
         idempotence: idempotence(values),
         transactional_id: values.text("transactional.id").map(str::to_owned),
         transaction_timeout_ms: values.or_zero("transaction.timeout.ms"),
-        acks: values.unsigned(ACKS).map_or(default.acks, required_acks),
+        acks: values
+            .unsigned(ACKS)
+            .map_or(RequiredAcks::Valid(Acks::All), required_acks),
         request_timeout_ms: values.or_zero("request.timeout.ms"),
         message_timeout_ms: limit(values, "message.timeout.ms"),
         partitioner: values
             .text("partitioner")
             .and_then(RdkafkaPartitioner::from_name)
-            .unwrap_or(default.partitioner),
+            .unwrap_or(RdkafkaPartitioner::ConsistentRandom),
         queuing: if values.text("queuing.strategy") == Some(QueuingStrategy::Lifo.name()) {
             QueuingStrategy::Lifo
         } else {

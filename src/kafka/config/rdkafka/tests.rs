@@ -38,12 +38,8 @@ fn refusals(config: &str) -> Vec<String> {
 }
 
 #[test]
-fn an_empty_configuration_yields_the_defaults() {
-    let (settings, notes) = check("").unwrap();
-    assert_eq!(
-        settings,
-        RdkafkaProducerSettings::defaults(RdkafkaVersion::DEFAULT)
-    );
+fn an_empty_configuration_is_valid() {
+    let notes = notes("");
     assert!(notes.is_empty(), "{notes:?}");
 }
 

@@ -371,13 +371,14 @@ pub(crate) enum MetadataChange {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kafka::settings::JavaProducerSettings;
     use crate::kafka::version::KafkaVersion;
 
     const TOPIC: TopicIndex = TopicIndex(0);
 
     #[test]
     fn the_first_send_to_a_topic_makes_a_metadata_request_due_at_once() {
-        let settings = MetadataSettings::defaults(KafkaVersion::DEFAULT);
+        let settings = JavaProducerSettings::defaults(KafkaVersion::DEFAULT).metadata;
         let mut metadata = ClientMetadata::new();
         metadata.pending = Pending::Nothing;
         metadata.not_before_ms = 500;
@@ -388,7 +389,7 @@ mod tests {
 
     #[test]
     fn with_no_update_pending_metadata_is_refreshed_after_metadata_max_age_ms() {
-        let settings = MetadataSettings::defaults(KafkaVersion::DEFAULT);
+        let settings = JavaProducerSettings::defaults(KafkaVersion::DEFAULT).metadata;
         let mut metadata = ClientMetadata::new();
         metadata.pending = Pending::Nothing;
         metadata.last_success_ms = Some(1000);

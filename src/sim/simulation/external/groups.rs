@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::kafka::config::consumer;
+use crate::kafka::settings::ConsumerSettings;
 use crate::kafka::version::KafkaVersion;
 use crate::sim::config::host::ClientHost;
 use crate::sim::config::{CONSUMERS_MAX, ConsumerConfig, GroupConfig};
@@ -138,8 +138,7 @@ impl Simulation {
         let number = slots.len() as u16 + 1;
         drop(members);
         let config = Arc::make_mut(&mut self.config);
-        let defaults = consumer::validate(KafkaVersion::DEFAULT, &[]);
-        let (mut settings, _) = defaults.expect("the defaults are valid");
+        let mut settings = ConsumerSettings::defaults(KafkaVersion::DEFAULT);
         settings.client_id = Some(client_id.to_owned());
         config.consumers.push(ConsumerConfig {
             group,
