@@ -16,7 +16,7 @@ pub mod java;
 pub mod rdkafka;
 pub(crate) mod secrets;
 pub mod topic;
-
+mod transport;
 mod values;
 
 use std::fmt;

@@ -137,7 +137,8 @@ pub(super) fn port_of(addresses: &str) -> Option<u16> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kafka::config::catalog::Component;
+    use crate::kafka::config::java;
+    use crate::kafka::version::KafkaVersion;
 
     fn pairs(text: &str) -> Vec<(String, String)> {
         let pairs = text.split_whitespace().filter_map(|it| it.split_once('='));
@@ -156,6 +157,7 @@ mod tests {
             (both, "", None),
             (both, "security.protocol=ssl", None),
             (both, "bootstrap.servers=a:9093,b:9093", Some("SSL")),
+            (both, "metadata.broker.list=a:9093", None),
             (both, "security.protocol=SASL_SSL", Some("PLAINTEXT")),
             (named, "", Some("SASL_SSL")),
             (named, "security.protocol=SSL", None),
@@ -166,8 +168,8 @@ mod tests {
             ),
             ("listeners=UNMAPPED://:9092", "security.protocol=SSL", None),
         ] {
-            let transport = ClientTransport::of(Component::Producer, &pairs(client));
-            let found = Listeners::of(&pairs(broker)).mismatch(transport);
+            let (settings, _) = java::validate(KafkaVersion::DEFAULT, &pairs(client)).unwrap();
+            let found = Listeners::of(&pairs(broker)).mismatch(settings.transport);
             let found = found.map(|it| it.listener.to_string());
             assert_eq!(found.as_deref(), expected, "{broker} and {client}");
         }

@@ -1,7 +1,6 @@
 //! Socket buffers, and TLS and SASL handshake steps, derived from client and broker configurations.
 
 use super::config::catalog::{Component, Pairs};
-use super::listeners::port_of;
 use super::version::KafkaVersion;
 
 /// `net.core.wmem_max` and `rmem_max` of the recorded kernel: the largest size a process can set.
@@ -95,7 +94,7 @@ pub(crate) struct BrokerTransport {
 
 impl Buffers {
     /// Sizes of 0 and -1 leave the choice to the kernel.
-    fn new(send_bytes: i64, receive_bytes: i64) -> Self {
+    pub(super) fn new(send_bytes: i64, receive_bytes: i64) -> Self {
         Self {
             send_window: granted(send_bytes).map_or(AUTOMATIC_WINDOW, send_window),
             receive_window: granted(receive_bytes).map_or(AUTOMATIC_WINDOW, receive_window),
@@ -128,40 +127,6 @@ impl SendBuffer {
 }
 
 impl ClientTransport {
-    /// Reads a client's properties. The client's settings hold the result.
-    pub(crate) fn of(client: Component, given: &Pairs) -> Self {
-        let is_java = client != Component::Librdkafka;
-        // These defaults are the same in every version.
-        let integer = |key| client.integer(KafkaVersion::DEFAULT, given, key);
-        let text = |key| client.text(KafkaVersion::DEFAULT, given, key);
-        let (send, receive) = if is_java {
-            ("send.buffer.bytes", "receive.buffer.bytes")
-        } else {
-            ("socket.send.buffer.bytes", "socket.receive.buffer.bytes")
-        };
-        let protocol = text("security.protocol").to_ascii_uppercase();
-        let is_identity = |(key, _): &(String, String)| {
-            key.starts_with("ssl.keystore.") || key.starts_with("ssl.certificate.")
-        };
-        let tls = if given.iter().any(is_identity) {
-            Tls::Mutual
-        } else {
-            Tls::OneWay
-        };
-        // A custom mechanism takes one exchange, like PLAIN.
-        let mechanism = || text("sasl.mechanism").parse().unwrap_or(Mechanism::Plain);
-        Self {
-            buffers: Buffers::new(integer(send), integer(receive)),
-            tls: protocol.ends_with("SSL").then_some(tls),
-            sasl: protocol.starts_with("SASL").then(mechanism),
-            is_java,
-            bootstrap_port: ["bootstrap.servers", "metadata.broker.list"]
-                .into_iter()
-                .find_map(|key| port_of(self::text(given, key)?)),
-            api_versions_timeout_ms: integer("api.version.request.timeout.ms") as u32,
-        }
-    }
-
     /// Whether brokers learn who the client is.
     pub(crate) fn is_authenticated(self) -> bool {
         self.sasl.is_some() || self.tls == Some(Tls::Mutual)

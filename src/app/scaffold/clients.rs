@@ -11,10 +11,10 @@ use crate::compact::{Sort, SortedSet};
 use crate::import::cluster::Cluster;
 use crate::import::cluster::offsets::Traffic;
 use crate::import::config::{PythonClient, Selection};
-use crate::kafka::config::catalog::Component;
 use crate::kafka::listeners::{Listeners, Mismatch};
-use crate::kafka::settings::CompressionType;
+use crate::kafka::settings::{CompressionType, JavaProducerSettings};
 use crate::kafka::transport::ClientTransport;
+use crate::kafka::version::KafkaVersion;
 use crate::os::{input, print_error};
 use crate::scenario::guesses::MARK;
 use crate::scenario::relocate::reference;
@@ -272,12 +272,7 @@ fn mismatch(cluster: &Cluster, client: ClientTransport) -> Option<Mismatch> {
 }
 
 fn check_protocol(out: &mut Writer, cluster: &Cluster, name: &str, file: &ProducerFile) {
-    let settings = file.imported.settings.iter();
-    let given: Vec<_> = settings
-        .map(|it| (it.key.clone(), it.value.clone()))
-        .collect();
-    let transport = ClientTransport::of(file.imported.component, &given);
-    if let Some(Mismatch { client, listener }) = mismatch(cluster, transport) {
+    if let Some(Mismatch { client, listener }) = mismatch(cluster, file.client.transport()) {
         out.note(&format!(
             "{name} cannot connect: it uses {client}, and the brokers' listener {listener}; if it \
              is configured elsewhere, set config.security.protocol here"
@@ -287,7 +282,8 @@ fn check_protocol(out: &mut Writer, cluster: &Cluster, name: &str, file: &Produc
 
 /// Lets a client that no file describes connect to the brokers' listeners.
 fn guess_protocol(out: &mut Writer, cluster: &Cluster) {
-    let Some(mismatch) = mismatch(cluster, ClientTransport::of(Component::Producer, &[])) else {
+    let default = JavaProducerSettings::defaults(KafkaVersion::DEFAULT);
+    let Some(mismatch) = mismatch(cluster, default.transport) else {
         return;
     };
     let protocol = quoted(&mismatch.listener.to_string());

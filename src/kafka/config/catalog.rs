@@ -145,14 +145,6 @@ impl Component {
         }
     }
 
-    /// A text key of a validated configuration, or its default; empty if it has neither.
-    pub(crate) fn text(self, version: KafkaVersion, given: &Pairs, name: &str) -> String {
-        match self.value(version, given, name) {
-            Some(Value::Text(text)) => text,
-            _ => String::new(),
-        }
-    }
-
     /// Any key of a validated configuration, or its default: a number, or else its text.
     pub(crate) fn number_or_text(
         self,

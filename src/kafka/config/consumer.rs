@@ -21,7 +21,7 @@ use super::values::Values;
 use super::{
     ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, key_note, nearest_name, not_modelled,
 };
-use crate::kafka::transport::ClientTransport;
+use crate::kafka::config::transport;
 
 const AUTO_COMMIT: &str = "enable.auto.commit";
 const GROUP_PROTOCOL: &str = "group.protocol";
@@ -59,7 +59,7 @@ pub fn validate(
     notes.extend(not_modelled(pairs, |name| {
         find(name).filter(|key| key.is_known_to(version))
     }));
-    let mut settings = settings(version, &values, pairs);
+    let mut settings = settings(version, &values);
     offset_reset(&values, &mut settings, &mut problems, &mut notes);
     assignors(&values, &mut settings, &mut problems);
     group_protocol(&values, &mut problems, &mut notes);
@@ -80,16 +80,12 @@ impl ConsumerSettings {
 }
 
 /// The settings before key-specific rules are applied.
-fn settings(
-    version: KafkaVersion,
-    values: &Values<'_>,
-    pairs: &[(String, String)],
-) -> ConsumerSettings {
+fn settings(version: KafkaVersion, values: &Values<'_>) -> ConsumerSettings {
     let retry = backoff(values, "retry.backoff");
     let client_id = values.text("client.id").filter(|id| !id.is_empty());
     ConsumerSettings {
         version,
-        transport: ClientTransport::of(Component::Consumer, pairs),
+        transport: transport::java(values),
         client_id: client_id.map(str::to_owned),
         session_timeout_ms: values.or_zero::<u64>(SESSION).max(1),
         heartbeat_interval_ms: values.or_zero::<u64>(HEARTBEAT).max(1),

@@ -79,7 +79,7 @@ fn check(version: KafkaVersion, pairs: &[(String, String)]) -> rules::Outcome {
     }));
     notes.extend(partitioner_note(version, &values));
     let mut outcome = rules::Outcome {
-        settings: effective::settings(version, &values, pairs),
+        settings: effective::settings(version, &values),
         problems,
         notes,
     };

@@ -111,7 +111,7 @@ fn check(version: RdkafkaVersion, pairs: &[(String, String)]) -> rules::Outcome<
     let values = Values::of(read, set);
     notes.extend(warnings(&written));
     let mut outcome = rules::Outcome {
-        settings: effective::settings(version, &values, pairs),
+        settings: effective::settings(version, &values),
         problems,
         notes,
         written,

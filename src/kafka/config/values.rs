@@ -86,6 +86,11 @@ impl<'a> Values<'a> {
         self.set.contains_key(name)
     }
 
+    /// Whether any key with this prefix was set explicitly.
+    pub(super) fn sets_any(&self, prefix: &str) -> bool {
+        self.set.keys().any(|name| name.starts_with(prefix))
+    }
+
     /// Whether all these keys have values, so that a rule about them makes sense.
     pub(super) fn are_read(&self, names: &[&str]) -> bool {
         names.iter().all(|name| self.read.contains_key(name))

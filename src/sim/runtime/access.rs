@@ -13,10 +13,11 @@ pub(crate) use handshake::{Handshake, Progress};
 
 use crate::compact::{Sort, SortedMap};
 use crate::kafka::acl::{self, AclOperation, Authorizer, ResourceType};
-use crate::kafka::config::catalog::Component;
 use crate::kafka::listeners::{Listeners, Mismatch};
 use crate::kafka::quota::ANONYMOUS;
+use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::transport::{ClientTransport, Mechanism};
+use crate::kafka::version::KafkaVersion;
 use crate::sim::command::operation::{Address, AddressFault, Credential, Validity};
 use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, Peer};
@@ -93,7 +94,7 @@ impl Access {
     pub(crate) fn add_tool(&mut self, client: ClientIndex) {
         let identity = Identity {
             principal: acl::TOOL_PRINCIPAL.into(),
-            transport: ClientTransport::of(Component::Producer, &[]),
+            transport: JavaProducerSettings::defaults(KafkaVersion::DEFAULT).transport,
             credentials: Validity::Valid,
             certificate: Validity::Valid,
             is_tool: true,

@@ -11,22 +11,17 @@ use super::super::super::version::KafkaVersion;
 use super::super::class_names;
 use super::super::values::Values;
 use super::PARTITIONER_CLASS;
-use crate::kafka::config::catalog::Component;
-use crate::kafka::transport::ClientTransport;
+use crate::kafka::config::transport;
 
 /// `metadata.max.idle.ms` before 2.5, where it cannot be set.
 const METADATA_IDLE_FIXED_MS: u64 = 300_000;
 
 /// The settings before cross-key rules are applied.
-pub(super) fn settings(
-    version: KafkaVersion,
-    values: &Values,
-    pairs: &[(String, String)],
-) -> JavaProducerSettings {
+pub(super) fn settings(version: KafkaVersion, values: &Values) -> JavaProducerSettings {
     let retry = backoff(values, "retry.backoff");
     JavaProducerSettings {
         version,
-        transport: ClientTransport::of(Component::Producer, pairs),
+        transport: transport::java(values),
         client_id: client_id(values),
         client_rack: text(values, "client.rack"),
         acks: values.text("acks").map_or(Acks::All, acks),

@@ -11,22 +11,17 @@ use super::super::super::settings::{
 };
 use super::super::values::Values;
 use super::ACKS;
-use crate::kafka::config::catalog::Component;
-use crate::kafka::transport::ClientTransport;
+use crate::kafka::config::transport;
 
 /// Bytes in a unit of `queue.buffering.max.kbytes`.
 const BYTES_PER_KBYTE: u64 = 1024;
 const US_PER_MS: f64 = 1000.0;
 
 /// The settings before cross-property rules are applied.
-pub(super) fn settings(
-    version: RdkafkaVersion,
-    values: &Values,
-    pairs: &[(String, String)],
-) -> RdkafkaProducerSettings {
+pub(super) fn settings(version: RdkafkaVersion, values: &Values) -> RdkafkaProducerSettings {
     RdkafkaProducerSettings {
         version,
-        transport: ClientTransport::of(Component::Librdkafka, pairs),
+        transport: transport::rdkafka(values),
         client_id: values.text("client.id").unwrap_or_default().to_owned(),
         queue: RdkafkaQueueSettings {
             messages_max: limit(values, "queue.buffering.max.messages"),

@@ -234,3 +234,14 @@ fn an_unknown_enum_value_suggests_the_nearest_value_or_lists_all() {
         Some("known values: fifo, lifo")
     );
 }
+
+#[test]
+fn the_last_name_of_the_broker_list_gives_the_bootstrap_port() {
+    let pairs = [
+        ("bootstrap.servers", "a:1"),
+        ("metadata.broker.list", "a:2"),
+    ];
+    let pairs = pairs.map(|(name, value)| (name.to_owned(), value.to_owned()));
+    let (settings, _) = validate(RdkafkaVersion::DEFAULT, &pairs).unwrap();
+    assert_eq!(settings.transport.bootstrap_port, Some(2));
+}
