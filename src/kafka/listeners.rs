@@ -1,7 +1,6 @@
 //! A broker's listeners, and how a client fails when its `security.protocol` does not match.
 
-use super::config::catalog::Pairs;
-use super::transport::{ClientTransport, text};
+use super::transport::ClientTransport;
 
 /// The keys of [`Listeners`] that Kafka can change while a broker runs.
 pub(crate) const DYNAMIC_KEYS: [&str; 2] = ["listeners", "listener.security.protocol.map"];
@@ -36,10 +35,10 @@ impl SecurityProtocol {
 
 /// The listeners that clients can use, with the one between brokers last. If a configuration names
 /// none, the broker accepts every protocol.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Listeners(Vec<Listener>);
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Listener {
     /// As advertised.
     port: Option<u16>,
@@ -79,9 +78,9 @@ impl Mismatch {
 }
 
 impl Listeners {
-    /// Reads a broker configuration.
-    pub(crate) fn of(given: &Pairs) -> Self {
-        let items = |key| text(given, key).unwrap_or("").split(',').map(str::trim);
+    /// Reads a broker configuration, whose values `text` looks up.
+    pub(crate) fn of<'a>(text: impl Fn(&'static str) -> Option<&'a str>) -> Self {
+        let items = |key| text(key).unwrap_or("").split(',').map(str::trim);
         let is_in = |key, name: &str| items(key).any(|it| it.eq_ignore_ascii_case(name));
         let protocol_of = |name: &str| {
             let mut pairs =
@@ -136,8 +135,7 @@ pub(super) fn port_of(addresses: &str) -> Option<u16> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::kafka::config::java;
+    use crate::kafka::config::{self, java};
     use crate::kafka::version::KafkaVersion;
 
     fn pairs(text: &str) -> Vec<(String, String)> {
@@ -169,7 +167,9 @@ mod tests {
             ("listeners=UNMAPPED://:9092", "security.protocol=SSL", None),
         ] {
             let (settings, _) = java::validate(KafkaVersion::DEFAULT, &pairs(client)).unwrap();
-            let found = Listeners::of(&pairs(broker)).mismatch(settings.transport);
+            let (server, _) =
+                config::broker::validate(KafkaVersion::DEFAULT, &pairs(broker)).unwrap();
+            let found = server.listeners.mismatch(settings.transport);
             let found = found.map(|it| it.listener.to_string());
             assert_eq!(found.as_deref(), expected, "{broker} and {client}");
         }

@@ -265,10 +265,9 @@ pub(super) fn write(
 
 /// How a client's protocol differs from that of the listener that it reaches on any broker.
 fn mismatch(cluster: &Cluster, client: ClientTransport) -> Option<Mismatch> {
-    cluster
-        .nodes
-        .values()
-        .find_map(|node| Listeners::of(&Vec::from_iter(node.settings.clone())).mismatch(client))
+    cluster.nodes.values().find_map(|node| {
+        Listeners::of(|key| node.settings.get(key).map(String::as_str)).mismatch(client)
+    })
 }
 
 fn check_protocol(out: &mut Writer, cluster: &Cluster, name: &str, file: &ProducerFile) {

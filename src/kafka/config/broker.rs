@@ -21,7 +21,8 @@ use super::catalog::Component;
 use super::definition::ConfigKey;
 use super::topic::{cleanup_policy, stored_compression, timestamp_type};
 use super::values::Values;
-use super::{ConfigProblem, Note, NoteKind, all_but_modelled, nearest};
+use super::{ConfigProblem, Note, NoteKind, all_but_modelled, nearest, transport};
+use crate::kafka::listeners::Listeners;
 
 /// Milliseconds in an hour.
 const MS_PER_HOUR: u64 = 3_600_000;
@@ -104,6 +105,9 @@ fn settings(values: &Values) -> BrokerSettings {
         default_replication_factor: values.or_zero("default.replication.factor"),
         auto_create_topics: values.is_true("auto.create.topics.enable"),
         controlled_shutdown: values.is_true("controlled.shutdown.enable"),
+        recovery_threads: values.or_zero("num.recovery.threads.per.data.dir"),
+        listeners: Listeners::of(|key| values.text(key)),
+        transport: transport::broker(values),
         requests: requests(values),
         replication: replication(values),
         controller: controller(values),

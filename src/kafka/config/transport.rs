@@ -1,8 +1,8 @@
-//! Converts a client's parsed configuration values to its socket buffers and security protocol.
+//! Converts parsed configuration values to the socket buffers and security of a client or broker.
 
 use super::values::Values;
 use crate::kafka::listeners::port_of;
-use crate::kafka::transport::{Buffers, ClientTransport, Mechanism, Tls};
+use crate::kafka::transport::{BrokerTransport, Buffers, ClientTransport, Mechanism, Tls};
 
 /// The transport of a Java producer or consumer.
 pub(super) fn java(values: &Values) -> ClientTransport {
@@ -29,6 +29,22 @@ pub(super) fn rdkafka(values: &Values) -> ClientTransport {
         is_java: false,
         bootstrap_port: values.text("metadata.broker.list").and_then(port_of),
         api_versions_timeout_ms: values.or_zero("api.version.request.timeout.ms"),
+    }
+}
+
+pub(super) fn broker(values: &Values) -> BrokerTransport {
+    let fetcher_bytes = values.or_zero("replica.socket.receive.buffer.bytes");
+    BrokerTransport {
+        listener: buffers(
+            values,
+            "socket.send.buffer.bytes",
+            "socket.receive.buffer.bytes",
+        ),
+        fetcher_window: Buffers::new(0, fetcher_bytes).receive_window,
+        session_ms: values
+            .unsigned("connections.max.reauth.ms")
+            .filter(|&ms| ms > 0),
+        failure_delay_ms: values.or_zero("connection.failed.authentication.delay.ms"),
     }
 }
 

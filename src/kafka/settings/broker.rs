@@ -1,6 +1,8 @@
 //! The effective settings of a Kafka broker, including its controller role and coordinators.
 
 use super::topic::TopicSettings;
+use crate::kafka::listeners::Listeners;
+use crate::kafka::transport::BrokerTransport;
 
 /// The effective settings of one broker.
 ///
@@ -15,6 +17,12 @@ pub struct BrokerSettings {
     pub(crate) auto_create_topics: bool,
     /// `controlled.shutdown.enable`: a stopping broker hands its leaderships over first.
     pub controlled_shutdown: bool,
+    /// `num.recovery.threads.per.data.dir`, at least 1.
+    pub(crate) recovery_threads: u64,
+    /// The ports and security protocols that it offers to clients.
+    pub(crate) listeners: Listeners,
+    /// Its socket buffers and session lifetime.
+    pub(crate) transport: BrokerTransport,
     /// How requests are taken and served.
     pub requests: RequestSettings,
     /// How followers replicate.

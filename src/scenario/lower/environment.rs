@@ -4,7 +4,6 @@
 use crate::compact::SortedMap;
 use crate::insight::observation::events::symptom::client_name;
 use crate::kafka::acl::{self, Acl, CLUSTER, Pattern, PatternType, Permission, ResourceType};
-use crate::kafka::listeners::Listeners;
 use crate::kafka::transport;
 use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
@@ -180,11 +179,10 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &mut
 
 /// Notes the first client that cannot connect because of its security protocol.
 pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &Config) {
-    let brokers = config.brokers.iter().map(|it| Listeners::of(&it.given));
-    let brokers: Vec<_> = brokers.collect();
     let found = ClientIndex::all(config).find_map(|client| {
         let transport = config.transport(client);
-        let mismatch = brokers.iter().find_map(|it| it.mismatch(transport))?;
+        let mut brokers = config.brokers.iter();
+        let mismatch = brokers.find_map(|it| it.settings.listeners.mismatch(transport))?;
         Some((client, mismatch.client, mismatch.listener))
     });
     let Some((client, own, listener)) = found else {

@@ -1,6 +1,6 @@
 //! The hosts of brokers and clients, and a client's identity on the network.
 
-use crate::kafka::transport::ClientTransport;
+use crate::kafka::transport::{BrokerTransport, ClientTransport};
 use crate::sim::config::{Config, Peer};
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, ProducerIndex};
 
@@ -40,6 +40,11 @@ pub(crate) struct ClientHost {
 impl Config {
     pub(crate) fn broker_host(&self, broker: BrokerIndex) -> BrokerHost {
         self.brokers[broker.index()].host
+    }
+
+    #[inline]
+    pub(crate) fn broker_transport(&self, broker: BrokerIndex) -> BrokerTransport {
+        self.brokers[broker.index()].settings.transport
     }
 
     pub(crate) fn client_host(&self, client: ClientIndex) -> &ClientHost {

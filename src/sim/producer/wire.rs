@@ -49,7 +49,7 @@ impl Connections {
     pub(super) fn connect(&mut self, ctx: &mut Context<'_>, slot: Slot, address: Address) {
         let broker = self.broker_of(slot);
         let capacity = self.transport.buffers.send_window
-            + ctx.network.transport(broker).listener.receive_window;
+            + ctx.config.broker_transport(broker).listener.receive_window;
         let connection = self.get_mut(slot);
         connection.state = ConnectionState::Connecting;
         connection.generation += 1;
@@ -196,7 +196,7 @@ impl Connections {
         deadline: SimTime,
     ) -> SimTime {
         let request = ctx.requests.get_mut(id);
-        let listener = ctx.network.transport(request.broker).listener;
+        let listener = ctx.config.broker_transport(request.broker).listener;
         let buffers = self.transport.buffers;
         let window = buffers.send_window.min(listener.receive_window);
         let socket = ctx.network.producer_socket(request.channel);

@@ -13,7 +13,7 @@ pub(crate) use handshake::{Handshake, Progress};
 
 use crate::compact::{Sort, SortedMap};
 use crate::kafka::acl::{self, AclOperation, Authorizer, ResourceType};
-use crate::kafka::listeners::{Listeners, Mismatch};
+use crate::kafka::listeners::Mismatch;
 use crate::kafka::quota::ANONYMOUS;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::kafka::transport::{ClientTransport, Mechanism};
@@ -30,8 +30,6 @@ pub(crate) struct Access {
     /// By consumer; every fetch response needs it.
     receive_windows: Arc<Vec<u32>>,
     broker_certificates: Vec<Validity>,
-    /// By broker.
-    listeners: Arc<[Listeners]>,
     /// In command order; the last rule that matches applies.
     addresses: Vec<(Address, Peer, Option<AddressFault>)>,
     /// The last expiry or renewal of each credential, oldest first.
@@ -71,11 +69,6 @@ impl Access {
             receive_windows: Arc::new(transports.map(|it| it.buffers.receive_window).collect()),
             clients,
             broker_certificates: vec![Validity::Valid; config.brokers.len()],
-            listeners: config
-                .brokers
-                .iter()
-                .map(|it| Listeners::of(&it.given))
-                .collect(),
             addresses: Vec::new(),
             changes: Vec::new(),
             authorizer: config
@@ -235,10 +228,12 @@ impl Access {
 
     fn mismatch(
         &self,
+        config: &Config,
         (client, broker): (ClientIndex, BrokerIndex),
         transport: ClientTransport,
     ) -> Option<Mismatch> {
-        let mismatch = self.listeners[broker.index()].mismatch(transport);
+        let listeners = &config.brokers[broker.index()].settings.listeners;
+        let mismatch = listeners.mismatch(transport);
         mismatch.filter(|_| !self.clients[&client].is_tool)
     }
 

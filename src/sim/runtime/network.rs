@@ -17,7 +17,6 @@ pub(crate) use transmit::Side;
 use smallvec::SmallVec;
 
 use crate::compact::Sort;
-use crate::kafka::transport::BrokerTransport;
 use crate::sim::cache::prefetch_at;
 use crate::sim::command::LinkFault;
 use crate::sim::command::property::joins;
@@ -71,7 +70,6 @@ pub(crate) struct Network {
     has_closed_windows: bool,
     faults: Faults,
     seed: u64,
-    transports: Vec<BrokerTransport>,
     /// The highest configured latency between two brokers.
     replication_latency: SimSpan,
     brokers: usize,
@@ -133,10 +131,6 @@ impl Network {
         let bandwidths = std::iter::once(None)
             .chain(all_brokers().map(|it| config.broker_host(it).bandwidth))
             .chain(first.into_iter().map(|it| config.client_host(it).bandwidth));
-        let transports = config
-            .brokers
-            .iter()
-            .map(|it| BrokerTransport::of(&it.given));
         let hosts: Vec<_> = bandwidths.map(Host::new).collect();
         let mut network = Self {
             links: Vec::with_capacity(hosts.len() * brokers),
@@ -146,7 +140,6 @@ impl Network {
             hosts,
             faults: Faults::Never,
             seed: config.seed,
-            transports: transports.collect(),
             replication_latency: SimSpan::ZERO,
             brokers,
             producers,
@@ -256,12 +249,6 @@ impl Network {
                 link,
             ));
         }
-    }
-
-    /// A broker's socket buffers and session lifetime.
-    #[inline]
-    pub(crate) fn transport(&self, broker: BrokerIndex) -> BrokerTransport {
-        self.transports[broker.index()]
     }
 
     #[inline]

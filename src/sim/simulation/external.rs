@@ -269,7 +269,7 @@ impl Simulation {
 
     /// The bytes that a broker's socket buffer takes from a connection.
     pub(crate) fn receive_window(&self, broker: BrokerIndex) -> u32 {
-        self.network.transport(broker).listener.receive_window
+        self.config.broker_transport(broker).listener.receive_window
     }
 
     /// Sends a request of so many bytes. It may never get an [`ExternalEvent::Response`].

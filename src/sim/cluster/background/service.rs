@@ -296,7 +296,7 @@ impl ServiceFlow {
             link: ctx
                 .network
                 .link_config(ctx.network.client(workload.producer, leader)),
-            receive_window: ctx.network.transport(leader).listener.receive_window,
+            receive_window: ctx.config.broker_transport(leader).listener.receive_window,
             at_broker: cluster.produce_delay(ctx, leader) + replication,
             period: ctx.now.since(queue.last_sent).min(self.cadence.period()),
         }

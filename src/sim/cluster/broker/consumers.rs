@@ -261,7 +261,7 @@ pub(super) fn send_reset(ctx: &mut Context<'_>, wire: ConnectionId) {
 }
 
 fn deliver(ctx: &mut Context<'_>, wire: ConnectionId, message: Message, bytes: u32) {
-    let broker = ctx.network.transport(wire.broker()).listener;
+    let broker = ctx.config.broker_transport(wire.broker()).listener;
     let window = broker
         .send_window
         .min(ctx.access.receive_window(wire.consumer));

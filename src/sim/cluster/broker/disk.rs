@@ -6,7 +6,6 @@
 use std::collections::VecDeque;
 use std::ops::Range;
 
-use crate::kafka::config::catalog::Component;
 use crate::sim::cluster::Cluster;
 use crate::sim::cluster::broker::Process;
 use crate::sim::config::BrokerConfig;
@@ -317,11 +316,7 @@ impl Cluster {
             total += bytes;
             largest = largest.max(bytes);
         }
-        let given = &ctx.config.brokers[at.index()].given;
-        let key = "num.recovery.threads.per.data.dir";
-        let threads = Component::Broker
-            .integer(ctx.config.kafka, given, key)
-            .max(1) as u64;
+        let threads = broker.settings.recovery_threads;
         let took = transfer_time(largest.max(total / threads), broker.disk.recovery_rate);
         if took >= RECOVERY_WORTH_REPORTING {
             let logs = broker.replica_of.len();

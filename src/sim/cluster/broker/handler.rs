@@ -339,7 +339,7 @@ impl Cluster {
             send_reset(ctx, at, channel);
         }
         let throttle_ms = self.throttle_ms(ctx, at, id);
-        let window = ctx.network.transport(at).listener.receive_window;
+        let window = ctx.config.broker_transport(at).listener.receive_window;
         let broker = &mut self.brokers[at.index()];
         broker.requests_without_response += 1;
         let reopens_window = broker.producers.get_mut(channel).is_some_and(|socket| {

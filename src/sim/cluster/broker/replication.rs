@@ -437,8 +437,8 @@ impl Cluster {
         let state = &mut self.fetchers[fetcher_index];
         state.state = Fetching::InFlight;
         state.changed = ctx.now;
-        let send_window = ctx.network.transport(leader).listener.send_window;
-        let window = send_window.min(ctx.network.transport(follower).fetcher_window);
+        let send_window = ctx.config.broker_transport(leader).listener.send_window;
+        let window = send_window.min(ctx.config.broker_transport(follower).fetcher_window);
         let stream = (
             ctx.network.fetcher_socket(fetcher),
             Direction::between(leader, follower),

@@ -26,7 +26,7 @@ impl Context<'_> {
         self.address_fault(client, Address::Advertised(broker))
             .is_none()
             && access
-                .mismatch((client, broker), identity.transport)
+                .mismatch(self.config, (client, broker), identity.transport)
                 .is_none()
             && (identity.credentials, identity.certificate) == (Validity::Valid, Validity::Valid)
             && (identity.transport.tls.is_none() || !access.is_broker_certificate_expired(broker))

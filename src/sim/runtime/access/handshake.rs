@@ -91,7 +91,7 @@ impl Handshake {
             return self.reject(ctx, (client, broker), transport, rejection);
         }
         let access = &*ctx.access;
-        let listener = ctx.network.transport(broker);
+        let listener = ctx.config.broker_transport(broker);
         let now = ctx.now;
         let done = usize::from(self.steps_done);
         let step = if self.is_renewal {
@@ -99,7 +99,7 @@ impl Handshake {
         } else {
             transport.handshake().nth(done)
         };
-        let mismatch = access.mismatch((client, broker), transport);
+        let mismatch = access.mismatch(ctx.config, (client, broker), transport);
         self.mismatch = mismatch.filter(|it| step == failing_step(it.disagreement()));
         if self.mismatch.is_some() {
             self.steps_done += 1;
