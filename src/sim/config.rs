@@ -262,7 +262,8 @@ pub struct ConsumerConfig {
     pub settings: ConsumerSettings,
     /// The client's properties as written, which a deploy starts from.
     pub(crate) given: Vec<(String, String)>,
-    /// The `group.instance.id` with which it starts, if it is a static member.
+    /// The id with which it starts as a static member: that of its settings, with its number if
+    /// several members share them.
     pub(crate) instance_id: Option<Arc<str>>,
     pub(crate) host: ClientHost,
     /// Whether it is only a slot, which a deploy has yet to make a member.

@@ -87,6 +87,7 @@ fn settings(version: KafkaVersion, values: &Values<'_>) -> ConsumerSettings {
         version,
         transport: transport::java(values),
         client_id: client_id.map(str::to_owned),
+        instance_id: values.text("group.instance.id").map(Into::into),
         session_timeout_ms: values.or_zero::<u64>(SESSION).max(1),
         heartbeat_interval_ms: values.or_zero::<u64>(HEARTBEAT).max(1),
         max_poll_interval_ms: values.or_zero("max.poll.interval.ms"),

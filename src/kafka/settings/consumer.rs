@@ -1,5 +1,7 @@
 //! The effective settings of a Java consumer.
 
+use std::sync::Arc;
+
 use super::super::backoff::ExponentialBackoff;
 use super::super::version::KafkaVersion;
 use super::producer::MetricsSettings;
@@ -14,6 +16,8 @@ pub struct ConsumerSettings {
     pub version: KafkaVersion,
     /// `client.id`; `None` if the client names itself after its group.
     pub client_id: Option<String>,
+    /// `group.instance.id`, since 2.3.
+    pub(crate) instance_id: Option<Arc<str>>,
     /// `session.timeout.ms`.
     pub(crate) session_timeout_ms: u64,
     /// `heartbeat.interval.ms`, below the session's timeout.

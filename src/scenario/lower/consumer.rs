@@ -155,14 +155,13 @@ fn instance_ids(world: &mut World<'_>, given: &Settings, members: &mut [Consumer
     let Some(setting) = given.get("group.instance.id") else {
         return;
     };
-    let id = setting.value.trim();
-    if let Err(label) = check_instance_id(id) {
+    if let Err(label) = check_instance_id(setting.value.trim()) {
         return world.problem(Problem::new("invalid `group.instance.id`").at(setting.span, label));
     }
     let count = members.len();
     for (number, member) in (1..).zip(members) {
-        member.instance_id = Some(match count {
-            1 => id.into(),
+        member.instance_id = member.settings.instance_id.clone().map(|id| match count {
+            1 => id,
             _ => format!("{id}-{number}").into(),
         });
     }

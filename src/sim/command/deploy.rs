@@ -3,9 +3,9 @@
 
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{ConfigProblem, consumer, java, rdkafka};
-use crate::kafka::transport::{self};
 use crate::sim::config::{
-    ClientConfig, Config, LoadConfig, Peer, ProducerConfig, Rate, RateStep, ValueConfig,
+    ClientConfig, Config, ConsumerConfig, LoadConfig, Peer, ProducerConfig, Rate, RateStep,
+    ValueConfig,
 };
 use crate::sim::ids::{ConsumerIndex, GroupIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -241,7 +241,7 @@ impl Deploy {
             member.micro_records_per_second =
                 self.application.rate.or(member.micro_records_per_second);
             if self.changes(INSTANCE_ID) {
-                name_instance(&mut member.given, (members.len() > 1).then_some(number))?;
+                name_instance(member, (members.len() > 1).then_some(number))?;
             }
         }
         Ok(())
@@ -288,14 +288,15 @@ pub(crate) fn generates_values(load: &LoadConfig) -> bool {
 }
 
 /// Validates `group.instance.id`, and makes it unique with the member's number.
-fn name_instance(given: &mut Vec<(String, String)>, number: Option<u16>) -> Result<(), String> {
-    let Some(id) = transport::text(given, INSTANCE_ID).map(str::to_owned) else {
+fn name_instance(member: &mut ConsumerConfig, number: Option<u16>) -> Result<(), String> {
+    let Some(id) = &mut member.settings.instance_id else {
         return Ok(());
     };
-    check_instance_id(&id).map_err(|why| format!("invalid `{INSTANCE_ID}`: {why}"))?;
+    check_instance_id(id).map_err(|why| format!("invalid `{INSTANCE_ID}`: {why}"))?;
     if let Some(number) = number {
-        given.retain(|(key, _)| key != INSTANCE_ID);
-        given.push((INSTANCE_ID.to_owned(), format!("{id}-{number}")));
+        *id = format!("{id}-{number}").into();
+        member.given.retain(|(key, _)| key != INSTANCE_ID);
+        member.given.push((INSTANCE_ID.to_owned(), id.to_string()));
     }
     Ok(())
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use crate::kafka::config::catalog::Component;
-use crate::kafka::transport;
 use crate::sim::command::deploy::{self, Deploy, INSTANCE_ID, Target};
 use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, Config};
@@ -138,8 +137,8 @@ impl Simulation {
             let instance = if let Some(template) = restored {
                 template.instance.clone()
             } else if deploy.changes(INSTANCE_ID) {
-                transport::text(&ctx.config.consumers[index.index()].given, INSTANCE_ID)
-                    .map(Arc::from)
+                let member = &ctx.config.consumers[index.index()];
+                member.settings.instance_id.clone()
             } else {
                 consumer.instance_id().map(Arc::from)
             };

@@ -83,6 +83,15 @@ fn a_client_before_2_3_ignores_the_instance_id() {
 }
 
 #[test]
+fn a_client_before_2_3_ignores_a_deployed_instance_id() {
+    let text = deploy("version = \"2.2\"", &generation(8)).replace(
+        "timeline = [",
+        "timeline = [{ at = \"5s\", do = \"deploy readers group.instance.id=pod\" }, ",
+    );
+    assert_kept(&run_text(&text));
+}
+
+#[test]
 fn a_restarted_leader_notices_new_partitions_from_3_2() {
     // Member 1 is the leader. Without the subscriptions it never asks for a rebalance (KIP-814).
     for (version, generations) in [("3.1", 1), ("3.2", 2)] {
