@@ -176,8 +176,6 @@ pub enum Command {
     CreateTopic(NewTopic),
     /// Deletes the named topic with all its records (`kafka-topics.sh --delete`).
     DeleteTopic(String, IfNeedless),
-
-    // The following are described by the line of their operation.
     /// A controlled shutdown, if the broker is running, and a start.
     RestartBroker(BrokerIndex),
     /// Starts a broker, as soon as it has stopped.
@@ -219,40 +217,63 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether it is reported on its own, in words, as a fact of the digest. Every other command is
-    /// reported by the line of its operation, and only its effects enter the digest.
+    /// Whether it is reported on its own, as a `Fact::CommandApplied` that the event log words and
+    /// the digest includes. Any other command is reported by the typed line of its operation, and
+    /// only its effects enter the digest.
     pub(crate) const fn has_own_fact(&self) -> bool {
-        matches!(
-            self,
+        match self {
             Self::Broker(..)
-                | Self::Link(..)
-                | Self::SwallowResponses { .. }
-                | Self::Inject { .. }
-                | Self::AddPartitions { .. }
-                | Self::Inquire(_)
-                | Self::Producer(..)
-                | Self::SetClient { .. }
-                | Self::SetRate { .. }
-                | Self::Consumer(..)
-                | Self::Group(..)
-                | Self::SetConsumerRate { .. }
-                | Self::SetQuota { .. }
-                | Self::SetTopic { .. }
-                | Self::Follow { .. }
-                | Self::ElectLeaders { .. }
-                | Self::Reassign(_)
-                | Self::AbortTransaction(_)
-                | Self::ResetOffsets(_)
-                | Self::DeleteOffsets { .. }
-                | Self::DeleteGroup(_)
-                | Self::ForceTerminate(_)
-                | Self::PlacePartitions { .. }
-                | Self::KillCoordinator(_)
-                | Self::CloneProducer { .. }
-                | Self::SetBroker { .. }
-                | Self::CreateTopic(_)
-                | Self::DeleteTopic(..)
-        )
+            | Self::Link(..)
+            | Self::SwallowResponses { .. }
+            | Self::Inject { .. }
+            | Self::AddPartitions { .. }
+            | Self::Inquire(_)
+            | Self::Producer(..)
+            | Self::SetClient { .. }
+            | Self::SetRate { .. }
+            | Self::Consumer(..)
+            | Self::Group(..)
+            | Self::SetConsumerRate { .. }
+            | Self::SetQuota { .. }
+            | Self::SetTopic { .. }
+            | Self::Follow { .. }
+            | Self::ElectLeaders { .. }
+            | Self::Reassign(_)
+            | Self::AbortTransaction(_)
+            | Self::ResetOffsets(_)
+            | Self::DeleteOffsets { .. }
+            | Self::DeleteGroup(_)
+            | Self::ForceTerminate(_)
+            | Self::PlacePartitions { .. }
+            | Self::KillCoordinator(_)
+            | Self::CloneProducer { .. }
+            | Self::SetBroker { .. }
+            | Self::CreateTopic(_)
+            | Self::DeleteTopic(..) => true,
+            Self::RestartBroker(_)
+            | Self::StartWhenDown(_)
+            | Self::RevertLink(..)
+            | Self::RevertDiskRate(_)
+            | Self::ResizeDisk(..)
+            | Self::ResizeHeap(..)
+            | Self::Roll(_)
+            | Self::RestartInTurn(_)
+            | Self::RevertRate(_)
+            | Self::DelayRequest(_)
+            | Self::IdleTimeout(..)
+            | Self::RevertIdleTimeout(..)
+            | Self::Address(..)
+            | Self::FailScrapes(_)
+            | Self::HealScrapes(_)
+            | Self::Credential(..)
+            | Self::AddAcls(_)
+            | Self::RemoveAcls(_)
+            | Self::Deploy(_)
+            | Self::Produce(_)
+            | Self::ResetGroups(_)
+            | Self::StoreQuota(..)
+            | Self::Deferred(_) => false,
+        }
     }
 
     /// The configuration keys that this command sets without effect on the simulation.

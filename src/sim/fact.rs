@@ -505,8 +505,6 @@ pub enum Fact {
         /// The epoch of the quorum.
         epoch: u32,
     },
-
-    // The following are asides: see `Fact::is_aside`.
     /// The commands of an operation that have no fact of their own took effect.
     OperationApplied(Arc<Operation>),
     /// A `--for` is over. The operation has the original line, and the commands that undid it.
@@ -550,18 +548,81 @@ pub enum Fact {
 /// The order of simultaneous facts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Precedence {
-    /// An operation, a revert or a symptom, which the other facts of that time follow from.
     Cause,
     Effect,
     Notice,
 }
 
+/// What a fact is to its run, which decides its order and whether it enters the digest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    /// An operation, a revert or a symptom, which the other facts of that time follow from.
+    Cause,
+    /// A change of the simulated system. Only these enter the digest.
+    Effect,
+    /// An effect that is seen only where records are tracked, which must not change the digest.
+    TrackedEffect,
+    /// A remark on the effects of that time.
+    Notice,
+}
+
 impl Fact {
-    pub(crate) const fn precedence(&self) -> Precedence {
+    pub(crate) const fn role(&self) -> Role {
         match self {
             Self::OperationApplied(_) | Self::OperationReverted(_) | Self::Symptom(_) => {
-                Precedence::Cause
+                Role::Cause
             }
+            Self::CommandApplied(_)
+            | Self::CommandRefused { .. }
+            | Self::PoolExhausted { .. }
+            | Self::ThreadBlocked { .. }
+            | Self::ThreadUnblocked { .. }
+            | Self::RecordRefused { .. }
+            | Self::BatchFailed { .. }
+            | Self::BatchRetried { .. }
+            | Self::BatchSplit { .. }
+            | Self::LoadThrottled { .. }
+            | Self::CallReturned { .. }
+            | Self::ApplicationExited { .. }
+            | Self::ClientStarted { .. }
+            | Self::ClientClosed { .. }
+            | Self::Connected { .. }
+            | Self::Disconnected { .. }
+            | Self::MetadataUpdated { .. }
+            | Self::Rebootstrapped { .. }
+            | Self::ProducerIdAssigned { .. }
+            | Self::ConsumerStarted { .. }
+            | Self::ConsumerExited { .. }
+            | Self::ConsumerFailed { .. }
+            | Self::MemberLeft { .. }
+            | Self::GroupRebalancing { .. }
+            | Self::GroupStable { .. }
+            | Self::GroupEmpty { .. }
+            | Self::PartitionsDiscovered { .. }
+            | Self::OffsetReset { .. }
+            | Self::CommitFailed { .. }
+            | Self::BrokerChanged { .. }
+            | Self::LeaderChanged { .. }
+            | Self::IsrChanged { .. }
+            | Self::RecordsTruncated { .. }
+            | Self::LinkChanged { .. }
+            | Self::LimitReached { .. }
+            | Self::Ended
+            | Self::PartitionsAdded { .. }
+            | Self::PartitionsLearned { .. }
+            | Self::LogCleaned { .. }
+            | Self::ClientFailed { .. }
+            | Self::UnassignedFailed { .. }
+            | Self::SegmentsDeleted { .. }
+            | Self::ProducerForgotten { .. }
+            | Self::TailCut { .. }
+            | Self::TransactionChanged { .. }
+            | Self::MarkerWritten { .. }
+            | Self::TransactionCallFailed { .. }
+            | Self::TransactionsShown { .. }
+            | Self::TransactionFailed { .. }
+            | Self::ControllerChanged { .. } => Role::Effect,
+            Self::KeySplit { .. } | Self::OutOfOrderRead { .. } => Role::TrackedEffect,
             Self::OperationRefused { .. }
             | Self::ConfigNotSimulated(_)
             | Self::StaticMemberRejoined(_)
@@ -570,8 +631,15 @@ impl Fact {
             | Self::TruncationDetected { .. }
             | Self::AlertFiring(..)
             | Self::AlertResolved(_)
-            | Self::RuleProblem(..) => Precedence::Notice,
-            _ => Precedence::Effect,
+            | Self::RuleProblem(..) => Role::Notice,
+        }
+    }
+
+    pub(crate) const fn precedence(&self) -> Precedence {
+        match self.role() {
+            Role::Cause => Precedence::Cause,
+            Role::Effect | Role::TrackedEffect => Precedence::Effect,
+            Role::Notice => Precedence::Notice,
         }
     }
 

@@ -342,7 +342,7 @@ impl Cluster {
                     .topics[topic.index()]
                 .partitions = Arc::clone(laid_out);
                 let created = Fact::TopicAutoCreated(topic);
-                ctx.outbox.aside(ctx.now, Rank::CONTROLLER, created);
+                ctx.fact(Rank::CONTROLLER, created);
             }
         }
         if let Some(image) = image {

@@ -204,7 +204,7 @@ impl Consumer {
                 overtaken_on: late.overtaken_on,
                 by: late.overtaken_by.since(late.written),
             };
-            ctx.note(self.rank, fact);
+            ctx.fact(self.rank, fact);
         }
     }
 

@@ -53,7 +53,7 @@ impl Consumer {
                 position: part.from,
                 offset: part.to,
             };
-            ctx.outbox.aside(ctx.now, self.rank, fact);
+            ctx.fact(self.rank, fact);
             ctx.coverage.truncate(self.group, partition.name(), part.to);
             self.subscription.seek(index, Position::At(part.to));
             self.subscription.set_epoch(index, part.epoch);

@@ -105,8 +105,8 @@ impl Exception {
 }
 
 impl Hash for Exception {
-    /// Omits the kind, which the text implies. Omits an absent remedy too, so that runs without
-    /// librdkafka transactions keep their digests.
+    /// Hashes what the application sees: the class, the text, and a flag if one is set. The text
+    /// implies the kind.
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.class.hash(state);
         self.text.hash(state);
@@ -151,7 +151,7 @@ pub enum ErrorClass {
 }
 
 impl Hash for ErrorClass {
-    /// Omits the variant, so that runs without librdkafka keep their digests.
+    /// Hashes only the class or code, since the client that reports it implies the variant.
     fn hash<H: Hasher>(&self, state: &mut H) {
         match self {
             Self::Java(class) => class.hash(state),

@@ -66,11 +66,6 @@ impl Context<'_> {
         self.outbox.fact(self.now, rank, fact);
     }
 
-    /// Emits a fact that depends on optional tracking, and so does not enter the digest.
-    pub fn note(&mut self, rank: Rank, fact: Fact) {
-        self.outbox.note(self.now, rank, fact);
-    }
-
     /// Reports a failure between a client and a broker.
     pub(crate) fn symptom(&mut self, (client, broker): (ClientIndex, BrokerIndex), detail: Detail) {
         let rank = match client {

@@ -12,7 +12,7 @@ use crate::sim::fact::event_batch::EventBatch;
 use crate::sim::fact::latency::RecordLatency;
 use crate::sim::fact::log_event::LogEntry;
 use crate::sim::fact::symptom::{Symptom, Symptoms};
-use crate::sim::fact::{ErrorClass, Fact, Flow, Stamped};
+use crate::sim::fact::{ErrorClass, Fact, Flow, Role, Stamped};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimTime;
@@ -66,41 +66,30 @@ impl Outbox {
         self.entities.resize(ranks, Entity::default());
     }
 
-    /// Emits a fact of the entity `rank`, and adds it to the digest.
+    /// Emits a fact of the entity `rank`. Its [`Role`] decides whether it enters the digest.
     pub fn fact(&mut self, at: SimTime, rank: Rank, fact: Fact) {
-        let entity = &mut self.entities[rank.0 as usize];
-        (at, &fact).hash(&mut entity.digest);
-        let number = entity.facts;
-        entity.facts += 1;
+        let number = match fact.role() {
+            Role::Effect => {
+                let entity = &mut self.entities[rank.0 as usize];
+                (at, &fact).hash(&mut entity.digest);
+                entity.facts += 1;
+                entity.facts - 1
+            }
+            Role::TrackedEffect => self.entities[rank.0 as usize].facts,
+            Role::Cause | Role::Notice => 0,
+        };
         self.facts.push(Stamped {
             at,
             rank: rank.0,
             number,
             fact,
         });
-    }
-
-    /// Emits a fact in order with the entity's other facts, without adding it to the digest.
-    pub fn note(&mut self, at: SimTime, rank: Rank, fact: Fact) {
-        let number = self.entities[rank.0 as usize].facts;
-        self.facts.push(Stamped {
-            at,
-            rank: rank.0,
-            number,
-            fact,
-        });
-    }
-
-    /// Emits a fact that [`Fact::is_aside`].
-    pub(crate) fn aside(&mut self, at: SimTime, rank: Rank, fact: Fact) {
-        debug_assert!(fact.is_aside());
-        self.facts.push(Stamped::aside(at, rank.0, fact));
     }
 
     /// Records a symptom, and reports it unless it repeats a recent one.
     pub(crate) fn symptom(&mut self, at: SimTime, rank: Rank, symptom: Symptom) {
         if self.symptoms.record(at, &symptom) {
-            self.aside(at, rank, Fact::Symptom(Arc::new(symptom)));
+            self.fact(at, rank, Fact::Symptom(Arc::new(symptom)));
         }
     }
 
@@ -248,7 +237,7 @@ mod tests {
     use super::*;
     use crate::sim::command::Command;
     use crate::sim::fact::Precedence;
-    use crate::sim::ids::GroupIndex;
+    use crate::sim::ids::{GroupIndex, TopicIndex};
 
     #[test]
     fn the_digest_does_not_depend_on_the_order_between_entities() {
@@ -264,10 +253,15 @@ mod tests {
     }
 
     #[test]
-    fn a_noted_fact_is_emitted_but_does_not_change_the_digest() {
+    fn a_tracked_effect_is_emitted_but_does_not_change_the_digest() {
         let mut looked_at = Outbox::new(1);
         let mut alone = Outbox::new(1);
-        looked_at.note(SimTime::ZERO, Rank(0), Fact::Ended);
+        let split = Fact::KeySplit {
+            topic: TopicIndex(0),
+            key: [].into(),
+            partitions: vec![0, 1],
+        };
+        looked_at.fact(SimTime::ZERO, Rank(0), split);
         looked_at.fact(SimTime::ZERO, Rank(0), Fact::Ended);
         alone.fact(SimTime::ZERO, Rank(0), Fact::Ended);
         assert_eq!(looked_at.digest(), alone.digest());
@@ -291,14 +285,14 @@ mod tests {
         let late = SimTime::from_millis(2);
         let notice = Fact::ConfigNotSimulated("key".to_owned());
         let mut outbox = Outbox::new(2);
-        outbox.aside(late, Rank(0), notice.clone());
+        outbox.fact(late, Rank(0), notice.clone());
         outbox.fact(late, Rank(0), Fact::Ended);
-        outbox.aside(
+        outbox.fact(
             late,
             Rank(1),
             Fact::OperationApplied(Arc::new(Command::DeleteGroup(GroupIndex(0)).into())),
         );
-        outbox.aside(early, Rank(1), notice);
+        outbox.fact(early, Rank(1), notice);
         let mut out = EventBatch::default();
         outbox.drain(late, &mut out);
         let order = out.facts.iter().map(|it| (it.at, it.fact.precedence()));

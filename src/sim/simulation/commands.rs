@@ -30,7 +30,7 @@ impl Simulation {
         if outcome.is_ok() {
             for key in command.unsimulated_keys(&self.config) {
                 self.outbox
-                    .aside(at, Rank::CONTROLLER, Fact::ConfigNotSimulated(key.clone()));
+                    .fact(at, Rank::CONTROLLER, Fact::ConfigNotSimulated(key.clone()));
             }
         }
         let applied = outcome.is_ok().then(|| Arc::clone(&command));

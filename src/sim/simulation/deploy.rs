@@ -102,7 +102,7 @@ impl Simulation {
         for (key, _) in &deploy.settings {
             if !component.simulates(key) {
                 let fact = Fact::ConfigNotSimulated(key.clone());
-                self.outbox.aside(at, Rank::CONTROLLER, fact);
+                self.outbox.fact(at, Rank::CONTROLLER, fact);
             }
         }
         Ok(())

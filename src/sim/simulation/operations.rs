@@ -32,7 +32,7 @@ impl Simulation {
             Err(reason) => {
                 let operation = Arc::new(operation);
                 let reason = reason.into();
-                self.outbox.aside(
+                self.outbox.fact(
                     at,
                     Rank::CONTROLLER,
                     Fact::OperationRefused { operation, reason },
@@ -83,7 +83,7 @@ impl Simulation {
                 Ok(()) => Fact::OperationApplied(operation),
                 Err(reason) => Fact::OperationRefused { operation, reason },
             };
-            self.outbox.aside(at, Rank::CONTROLLER, fact);
+            self.outbox.fact(at, Rank::CONTROLLER, fact);
         }
         if let Some(duration) = duration.filter(|_| !reverse.is_empty()) {
             let reverse = Operation {
@@ -107,7 +107,7 @@ impl Simulation {
             }
         }
         self.outbox
-            .aside(at, Rank::CONTROLLER, Fact::OperationReverted(operation));
+            .fact(at, Rank::CONTROLLER, Fact::OperationReverted(operation));
     }
 
     pub(super) fn authorizer_mut(&mut self) -> Result<&mut Authorizer, &'static str> {

@@ -44,7 +44,7 @@ pub(crate) fn remember_keys(
                 key,
                 partitions,
             };
-            ctx.note(Rank::broker(at), fact);
+            ctx.fact(Rank::broker(at), fact);
         }
     }
 }

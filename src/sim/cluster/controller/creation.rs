@@ -147,7 +147,7 @@ impl Cluster {
         if !self.has(topic) && self.check_creation(ctx.config, &new).is_ok() {
             self.create_topic(ctx, &new);
             let created = Fact::TopicAutoCreated(topic);
-            ctx.outbox.aside(ctx.now, Rank::CONTROLLER, created);
+            ctx.fact(Rank::CONTROLLER, created);
         }
     }
 }

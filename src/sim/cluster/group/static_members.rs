@@ -122,7 +122,7 @@ impl Cluster {
                 joined.members = group.member_infos();
             }
             let fact = Fact::StaticMemberRejoined(consumer);
-            ctx.outbox.aside(ctx.now, Rank::broker(at), fact);
+            ctx.fact(Rank::broker(at), fact);
             self.log_group(ctx, index, GroupEvent::StaticRejoin);
             self.respond_to_join(ctx, id, joined);
         } else {

@@ -46,7 +46,7 @@ impl Cluster {
             unmarked.or_insert_with(|| skipped.clone());
         }
         let fact = Fact::MarkerSkipped(skipped.into());
-        ctx.outbox.aside(ctx.now, Rank::broker(at), fact);
+        ctx.fact(Rank::broker(at), fact);
     }
 
     /// Each skipped marker whose records are still in the log, with their present state there.
