@@ -188,11 +188,15 @@ pub struct Scenario {
     pub(crate) served: Option<Arc<Served>>,
 
     // How it is shown.
-    pub(crate) view: View,
-    pub(crate) narration: Arc<[Caption]>,
-    pub(crate) lesson: Arc<Lesson>,
+    #[doc(hidden)]
+    pub view: View,
+    #[doc(hidden)]
+    pub narration: Arc<[Caption]>,
+    #[doc(hidden)]
+    pub lesson: Arc<Lesson>,
     /// Not set under `--set`, which could invalidate it. A what-if passes it on.
-    pub(crate) challenge: Option<Arc<Challenge>>,
+    #[doc(hidden)]
+    pub challenge: Option<Arc<Challenge>>,
     /// How metrics are named for Prometheus.
     pub(crate) naming: Naming,
 

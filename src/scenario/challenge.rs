@@ -15,7 +15,7 @@ use limit::Limit;
 
 /// The `[challenge]` table of a scenario, whose expectations are the goals.
 #[derive(Debug)]
-pub(crate) struct Challenge {
+pub struct Challenge {
     pub(crate) story: String,
     pub(crate) question: String,
     pub(crate) choices: Vec<Choice>,

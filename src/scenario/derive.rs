@@ -191,14 +191,6 @@ impl Scenario {
         Some(wider)
     }
 
-    /// The same scenario without its opening view, captions, lesson and challenge.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn without_presentation(mut self) -> Self {
-        (self.view, self.narration, self.lesson, self.challenge) = Default::default();
-        self
-    }
-
     /// The same scenario without its faults and other commands.
     pub(crate) fn without_timeline(&self) -> Self {
         let mut healthy = self.clone();

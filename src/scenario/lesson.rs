@@ -11,7 +11,7 @@ const DRIFT_MAX: f64 = 0.05;
 
 /// Empty for a scenario without `[lesson]`.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Lesson {
+pub struct Lesson {
     /// The lesson's measure, and then those of single suggestions.
     pub(crate) measures: Vec<GaugeSpec>,
     pub(crate) suggestions: Vec<Suggestion>,

@@ -32,10 +32,10 @@ pub fn written(text: &str) -> Arc<Scenario> {
 
 /// Loads a scenario for the default layout, and panics if it is invalid.
 pub fn loaded(source: Source) -> Arc<Scenario> {
-    match scenario::open(source, &Overrides::default()) {
-        Ok(scenario) => Arc::new(scenario.without_presentation()),
-        Err(problems) => panic!("{}", problems.render(Paint::Plain)),
-    }
+    let mut it = scenario::open(source, &Overrides::default())
+        .unwrap_or_else(|problems| panic!("{}", problems.render(Paint::Plain)));
+    (it.view, it.narration, it.lesson, it.challenge) = Default::default();
+    Arc::new(it)
 }
 
 /// Runs a scenario to its end, as a headless run does.
