@@ -93,9 +93,16 @@ impl RdkafkaPartitioner {
             (Self::Random, _)
             | (Self::ConsistentRandom | Self::Murmur2Random | Self::Fnv1aRandom, None)
             | (Self::ConsistentRandom, Some([])) => None,
-            (Self::Consistent | Self::ConsistentRandom, _) => Some(KeyHash::Crc32),
-            (Self::Murmur2 | Self::Murmur2Random, _) => Some(KeyHash::Murmur2),
-            (Self::Fnv1a | Self::Fnv1aRandom, _) => Some(KeyHash::Fnv1a),
+            _ => Some(self.key_hash()),
+        }
+    }
+
+    /// Its hash function; arbitrary for `random`, which ignores keys.
+    pub(crate) const fn key_hash(self) -> KeyHash {
+        match self {
+            Self::Random | Self::Consistent | Self::ConsistentRandom => KeyHash::Crc32,
+            Self::Murmur2 | Self::Murmur2Random => KeyHash::Murmur2,
+            Self::Fnv1a | Self::Fnv1aRandom => KeyHash::Fnv1a,
         }
     }
 }

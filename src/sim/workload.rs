@@ -6,12 +6,13 @@ pub(crate) mod payload;
 pub(super) mod replay;
 mod tally;
 
-pub(crate) use keys::{HashedKey, KeyHash, KeySource, KeyTable, Target};
+pub(crate) use keys::{HashedKey, KeySource, KeyTable, Target};
 pub(crate) use pace::{Pace, Step};
 pub(crate) use tally::{KeyTallies, KeyTally};
 
 use std::sync::Arc;
 
+use crate::kafka::rdkafka_partitioner::KeyHash;
 use crate::sim::config::{Config, KeyConfig, LoadConfig, ValueConfig};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::runtime::rng::Stream;
@@ -54,7 +55,7 @@ pub(super) fn keys_of_added(
     let keys = |load: &LoadConfig| {
         let partitions = config.partitions_of(load.topic).max(1);
         LoadKeys {
-            table: tables.table(load, KeyHash::of(&producer.client), partitions),
+            table: tables.table(load, producer.client.key_hash(), partitions),
             tally: tallies.find(load.topic, &load.keys),
         }
     };
@@ -97,7 +98,7 @@ impl KeyTables {
         let producers = config.producers.iter();
         producers
             .map(|producer| {
-                let hash = KeyHash::of(&producer.client);
+                let hash = producer.client.key_hash();
                 let loads = producer.loads.iter();
                 loads.map(|load| table(load, hash)).collect()
             })

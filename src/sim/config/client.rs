@@ -6,7 +6,7 @@ use super::FIRST_CLIENT_ID;
 use crate::kafka::compression::{Codec, Writer};
 use crate::kafka::config::catalog::Component;
 use crate::kafka::config::{java, rdkafka};
-use crate::kafka::rdkafka_partitioner::Choice;
+use crate::kafka::rdkafka_partitioner::{Choice, KeyHash};
 use crate::kafka::settings::{Acks, JavaProducerSettings, RdkafkaProducerSettings, RequiredAcks};
 use crate::kafka::transport::ClientTransport;
 use crate::sim::time::SimSpan;
@@ -21,6 +21,14 @@ pub enum ClientConfig {
 }
 
 impl ClientConfig {
+    /// The hash function with which it maps keys to partitions.
+    pub(crate) const fn key_hash(&self) -> KeyHash {
+        match self {
+            Self::Java(_) => KeyHash::Murmur2,
+            Self::Rdkafka(settings) => settings.partitioner.key_hash(),
+        }
+    }
+
     /// The partition of every record with this key; `None` if the key alone does not decide.
     pub(crate) fn partition_of_key(&self, key: &[u8], partitions: u32) -> Option<u32> {
         match self {

@@ -2,7 +2,6 @@
 //! partitions.
 
 use super::{ClientConfig, KeyChoice, LoadConfig, ValueConfig};
-use crate::kafka::rdkafka_partitioner::Choice;
 use crate::kafka::size::{payload_bytes, record_bytes};
 
 /// At most this many keys, evenly spaced, decide the partitions' shares of a uniform load.
@@ -23,13 +22,7 @@ impl LoadConfig {
         let mut shares = vec![0.0; partitions];
         let mut free = 0.0;
         for (position, key) in keys.keys.iter().enumerate().step_by(step) {
-            let partition = match client {
-                ClientConfig::Java(it) => it.partitioner.partition_of(key, count),
-                ClientConfig::Rdkafka(it) => match it.partitioner.choice(Some(key), count) {
-                    Choice::Partition(number) => Some(number),
-                    Choice::Free => None,
-                },
-            };
+            let partition = client.partition_of_key(key, count);
             let share = partition.and_then(|it| shares.get_mut(it as usize));
             *share.unwrap_or(&mut free) += weights.get(position).copied().unwrap_or(1.0);
         }

@@ -18,7 +18,6 @@ use crate::sim::fact::symptom::Logins;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
-use crate::sim::workload::KeyHash;
 
 impl Producer {
     pub(crate) fn clients_created(&self) -> u64 {
@@ -159,7 +158,7 @@ impl Producer {
 
     /// The loads' key tables follow the current client's partitioner.
     pub(super) fn rehash_keys(&mut self) {
-        let hash = KeyHash::of(&self.settings);
+        let hash = self.settings.key_hash();
         if let (Some(application), Some(client)) = (&mut self.application, &self.client) {
             with_client!(client, client => application.hash_keys_by(hash, &**client));
         }

@@ -4,10 +4,9 @@
 use std::hint::select_unpredictable;
 use std::sync::Arc;
 
-use crate::kafka::hash::{murmur2, to_positive};
-use crate::kafka::rdkafka_partitioner::{RdkafkaPartitioner, fnv1a};
+use crate::kafka::rdkafka_partitioner::KeyHash;
 use crate::kafka::size::{RecordSize, payload_bytes};
-use crate::sim::config::{ClientConfig, KeyChoice, KeyConfig};
+use crate::sim::config::{KeyChoice, KeyConfig};
 use crate::sim::runtime::rng::Stream;
 
 /// The keys of a load. All producers and threads with the same keys share one table, so that it
@@ -25,50 +24,6 @@ pub(crate) struct KeyTable {
     payload_max: u32,
 }
 
-/// A client's hash function for keys.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KeyHash {
-    /// `toPositive(murmur2(key))`: the Java client, librdkafka's `murmur2` and `murmur2_random`.
-    Murmur2,
-    /// CRC32: librdkafka's `consistent` and `consistent_random`.
-    Crc32,
-    /// FNV-1a made positive: librdkafka's `fnv1a` and `fnv1a_random`.
-    Fnv1a,
-}
-
-impl KeyHash {
-    /// The hash function of this client.
-    pub const fn of(client: &ClientConfig) -> Self {
-        match client {
-            ClientConfig::Java(_) => Self::Murmur2,
-            ClientConfig::Rdkafka(settings) => Self::of_partitioner(settings.partitioner),
-        }
-    }
-
-    /// The hash function of a librdkafka partitioner; arbitrary for one that ignores keys.
-    pub(crate) const fn of_partitioner(partitioner: RdkafkaPartitioner) -> Self {
-        use RdkafkaPartitioner as P;
-        match partitioner {
-            P::Random | P::Consistent | P::ConsistentRandom => Self::Crc32,
-            P::Murmur2 | P::Murmur2Random => Self::Murmur2,
-            P::Fnv1a | P::Fnv1aRandom => Self::Fnv1a,
-        }
-    }
-
-    /// The hash of a key; the partition is its remainder.
-    pub fn hash(self, key: &[u8]) -> HashedKey {
-        let hash = match self {
-            Self::Murmur2 => to_positive(murmur2(key)),
-            Self::Crc32 => crc32fast::hash(key),
-            Self::Fnv1a => fnv1a(key),
-        };
-        HashedKey {
-            hash,
-            length: key.len() as u32,
-        }
-    }
-}
-
 /// A key as its client hashes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct HashedKey {
@@ -76,6 +31,15 @@ pub(crate) struct HashedKey {
     pub(crate) hash: u32,
     /// Length in bytes.
     pub length: u32,
+}
+
+impl HashedKey {
+    pub(crate) fn new(hash: KeyHash, key: &[u8]) -> Self {
+        Self {
+            hash: hash.of(key),
+            length: key.len() as u32,
+        }
+    }
 }
 
 /// One cell of Vose's alias table: a draw below `threshold` picks this cell's key, and any other
@@ -119,7 +83,11 @@ impl KeyTable {
             KeyChoice::Uniform | KeyChoice::Cycle => Vec::new(),
         };
         let cell = |(threshold, other)| Cell { threshold, other };
-        let hashed: Vec<_> = keys.keys.iter().map(|key| hash.hash(key)).collect();
+        let hashed: Vec<_> = keys
+            .keys
+            .iter()
+            .map(|key| HashedKey::new(hash, key))
+            .collect();
         let target = |key: &HashedKey| {
             let payload = payload_bytes(Some(key.length), value_bytes, &[]);
             Target {

@@ -10,10 +10,11 @@ use std::io;
 use std::sync::{Arc, OnceLock};
 
 use crate::kafka::compression::{Codec, Curve, SampleRecord};
+use crate::kafka::rdkafka_partitioner::KeyHash;
 use crate::sim::config::{Call, Config, LoadConfig, ProducerConfig, Rate, ValueConfig};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::runtime::rng::{Purpose, Stream};
-use crate::sim::workload::{KeyHash, KeySource, KeyTable};
+use crate::sim::workload::{KeySource, KeyTable};
 
 /// The compression ratio of values with unknown content, in parts per million.
 const INCOMPRESSIBLE_PPM: u32 = 1_000_000;

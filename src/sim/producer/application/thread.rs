@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use crate::kafka::rdkafka_partitioner::KeyHash;
 use crate::kafka::transaction_message::AwaitedOperation;
 use crate::sim::config::{Arrival, KeyChoice, KeyConfig};
 use crate::sim::fact::BlockedOn;
@@ -12,7 +13,7 @@ use crate::sim::producer::api::{Route, SendCall};
 use crate::sim::producer::dialect::Receipt;
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::SimTime;
-use crate::sim::workload::{KeyHash, KeySource, KeyTable, Pace, Step};
+use crate::sim::workload::{KeySource, KeyTable, Pace, Step};
 
 /// One thread.
 #[derive(Clone, Debug)]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
+use crate::kafka::rdkafka_partitioner::KeyHash;
 use crate::sim::fact::Exception;
 use crate::sim::fact::log_event::ProducerEvent;
 use crate::sim::producer::api::Closing;
@@ -16,7 +17,7 @@ use crate::sim::producer::java::expiry::Abort;
 use crate::sim::producer::java::sleep::Sleep;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::SimTime;
-use crate::sim::workload::{KeyHash, KeyTable};
+use crate::sim::workload::KeyTable;
 
 impl Client {
     /// `close()`: everything queued is sent at once; then the client ends.

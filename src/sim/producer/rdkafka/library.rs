@@ -23,7 +23,7 @@ use crate::sim::protocol::request::RequestId;
 use crate::sim::runtime::context::Context;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::tracking::records::{NotedValue, Room};
-use crate::sim::workload::{HashedKey, KeyHash};
+use crate::sim::workload::HashedKey;
 
 impl Dialect for Rdkafka {
     const WAITS_BEFORE_A_RETRY: bool = true;
@@ -54,7 +54,7 @@ impl Dialect for Rdkafka {
     }
 
     fn hash(&self, key: &[u8]) -> HashedKey {
-        KeyHash::of_partitioner(self.settings.partitioner).hash(key)
+        HashedKey::new(self.settings.partitioner.key_hash(), key)
     }
 
     #[inline]

@@ -109,7 +109,7 @@ impl Rdkafka {
         };
         if key_decides {
             // NULL hashes as an empty key does.
-            let empty = || crate::sim::workload::KeyHash::of_partitioner(partitioner).hash(b"");
+            let empty = || HashedKey::new(partitioner.key_hash(), b"");
             return Route::Hash(key.unwrap_or_else(empty).hash);
         }
         // `random` bypasses sticky partitioning for any key, even an empty one.
