@@ -34,7 +34,7 @@ use std::sync::Arc;
 use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::log_event::{ConsumerEvent, NetworkEvent};
 use crate::sim::fact::{Disconnect, Exception, Fact};
-use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving};
+use crate::sim::protocol::consumer::{ConsumerRequest, ConsumerResponse, Leaving, RequestKind};
 
 use crate::kafka::settings::ConsumerSettings;
 use crate::sim::command::ConsumerFault;
@@ -42,7 +42,7 @@ use crate::sim::config::Config;
 use crate::sim::consumer::application::Application;
 use crate::sim::consumer::connections::Connection;
 use crate::sim::consumer::fetcher::Buffered;
-use crate::sim::consumer::in_flight::{InFlight, RequestKind, Sent};
+use crate::sim::consumer::in_flight::{InFlight, Sent};
 use crate::sim::consumer::membership::Membership;
 use crate::sim::consumer::metadata::Metadata;
 use crate::sim::consumer::metrics::Metrics;

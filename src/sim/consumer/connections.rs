@@ -12,12 +12,14 @@ use crate::kafka::listeners::Disagreement;
 use crate::sim::command::operation::{Address, AddressFault};
 use crate::sim::config::host::ClientIndex;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::{InFlight, RequestKind, Sent};
+use crate::sim::consumer::in_flight::{InFlight, Sent};
 use crate::sim::fact::Disconnect;
 use crate::sim::fact::log_event::NetworkEvent;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::protocol::SEGMENT_BYTES;
-use crate::sim::protocol::consumer::{CallId, ConnectionId, ConsumerRequest, ConsumerResponse};
+use crate::sim::protocol::consumer::{
+    CallId, ConnectionId, ConsumerRequest, ConsumerResponse, RequestKind,
+};
 use crate::sim::runtime::access::{Handshake, Progress};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::event::{Event, Message};
@@ -114,7 +116,7 @@ impl Consumer {
             None => Address::Bootstrap,
             Some(_) => Address::Advertised(broker),
         };
-        let request = (RequestKind::Connect, ConsumerRequest::Connect);
+        let request = ConsumerRequest::Connect;
         let Some(fault) = ctx.try_address((ClientIndex::Consumer(self.me), broker), address) else {
             return self.call(ctx, (broker, lane), request, SEGMENT_BYTES);
         };
@@ -154,7 +156,7 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         to: (BrokerIndex, Lane),
-        request: (RequestKind, ConsumerRequest),
+        request: ConsumerRequest,
         bytes: u32,
     ) {
         let id = self.open_call(ctx, to, request);
@@ -181,8 +183,9 @@ impl Consumer {
         &mut self,
         ctx: &mut Context<'_>,
         (broker, lane): (BrokerIndex, Lane),
-        (kind, request): (RequestKind, ConsumerRequest),
+        request: ConsumerRequest,
     ) -> CallId {
+        let kind = RequestKind::from(&request);
         let timeout = match kind {
             RequestKind::Connect => {
                 let deadline = self.connections[connection_index(broker, lane)].setup_deadline;
@@ -221,11 +224,7 @@ impl Consumer {
         match connection.handshake.advance(ctx, (me, broker), transport) {
             Progress::Exchange(delay) => {
                 let bytes = crate::kafka::wire::api_versions_request_bytes(self.client_id_bytes());
-                let id = self.open_call(
-                    ctx,
-                    (broker, lane),
-                    (RequestKind::ApiVersions, ConsumerRequest::ApiVersions),
-                );
+                let id = self.open_call(ctx, (broker, lane), ConsumerRequest::ApiVersions);
                 self.emit(ctx, (broker, lane), (Message::Call(id), bytes), delay);
             }
             Progress::Ready => {

@@ -6,7 +6,7 @@
 
 use crate::kafka::error::ErrorCode;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::{RequestKind, Sent};
+use crate::sim::consumer::in_flight::Sent;
 use crate::sim::consumer::subscription::Position;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::protocol::consumer::{ConsumerRequest, Fetch, FetchPart};
@@ -51,7 +51,7 @@ impl Consumer {
             if is_ready && self.approach(ctx, broker, Lane::Regular) {
                 let (fetch, partitions) = self.subscription.begin_fetch(broker, ctx.now);
                 let bytes = FETCH_REQUEST_BYTES + FETCH_REQUEST_PARTITION_BYTES * partitions;
-                let request = (RequestKind::Fetch, ConsumerRequest::Fetch(fetch));
+                let request = ConsumerRequest::Fetch(fetch);
                 self.call(ctx, (broker, Lane::Regular), request, bytes);
             }
         }

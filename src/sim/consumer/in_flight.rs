@@ -1,7 +1,7 @@
 //! A simulated consumer's requests in flight, with their kinds and timeouts.
 
 use crate::sim::ids::BrokerIndex;
-use crate::sim::protocol::consumer::{CallId, Identity};
+use crate::sim::protocol::consumer::{CallId, Identity, RequestKind};
 use crate::sim::runtime::network::Lane;
 use crate::sim::time::SimTime;
 
@@ -15,23 +15,6 @@ pub(super) struct InFlight {
     /// How many there are of each kind.
     counts: [u16; RequestKind::Fetch as usize + 1],
     first_deadline: SimTime,
-}
-
-/// The kind of a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RequestKind {
-    Connect,
-    ApiVersions,
-    Metadata,
-    FindCoordinator,
-    Join,
-    Sync,
-    Heartbeat,
-    Leave,
-    Commit,
-    Committed,
-    ListOffsets,
-    Fetch,
 }
 
 /// One request in flight.

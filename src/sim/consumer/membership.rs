@@ -12,12 +12,12 @@ use crate::kafka::settings::{Assignor, ConsumerSettings};
 use crate::sim::consumer::Consumer;
 use crate::sim::consumer::application::Stage as Loop;
 use crate::sim::consumer::assignor::assign;
-use crate::sim::consumer::in_flight::{RequestKind, Sent};
+use crate::sim::consumer::in_flight::Sent;
 use crate::sim::fact::Exception;
 use crate::sim::fact::log_event::{ConsumerEvent, listed};
 use crate::sim::ids::{BrokerIndex, PartitionIndex, TopicIndex};
 use crate::sim::protocol::consumer::{
-    ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId,
+    ConsumerRequest, ConsumerResponse, Identity, Join, Joined, Leaving, MemberId, RequestKind,
 };
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -188,10 +188,7 @@ impl Consumer {
             return;
         };
         if self.approach(ctx, broker, Lane::Regular) {
-            let request = (
-                RequestKind::FindCoordinator,
-                ConsumerRequest::FindCoordinator(self.group),
-            );
+            let request = ConsumerRequest::FindCoordinator(self.group);
             self.call(ctx, (broker, Lane::Regular), request, GROUP_BYTES);
         }
     }
@@ -269,7 +266,7 @@ impl Consumer {
         // Metadata that arrives during the join is used by it, and needs no second rebalance.
         self.membership.snapshot = None;
         let bytes = GROUP_BYTES + partitions * GROUP_PARTITION_BYTES;
-        let request = (RequestKind::Join, ConsumerRequest::Join(Box::new(join)));
+        let request = ConsumerRequest::Join(Box::new(join));
         self.call(ctx, (coordinator, Lane::Bootstrap), request, bytes);
     }
 
@@ -284,10 +281,7 @@ impl Consumer {
         if self.approach(ctx, coordinator, Lane::Bootstrap) {
             self.schedule_heartbeat(ctx);
             self.membership.last_heartbeat = ctx.now;
-            let request = (
-                RequestKind::Heartbeat,
-                ConsumerRequest::Heartbeat(self.identity()),
-            );
+            let request = ConsumerRequest::Heartbeat(self.identity());
             self.call(ctx, (coordinator, Lane::Bootstrap), request, GROUP_BYTES);
         }
     }
@@ -347,10 +341,7 @@ impl Consumer {
                     is_closing,
                 },
             );
-            let request = (
-                RequestKind::Leave,
-                ConsumerRequest::Leave(self.identity(), why),
-            );
+            let request = ConsumerRequest::Leave(self.identity(), why);
             self.call(ctx, (coordinator, Lane::Bootstrap), request, GROUP_BYTES);
         }
     }
@@ -528,10 +519,7 @@ impl Consumer {
         let bytes = GROUP_BYTES
             + GROUP_MEMBER_BYTES * assignments.len() as u32
             + GROUP_PARTITION_BYTES * partitions as u32;
-        let request = (
-            RequestKind::Sync,
-            ConsumerRequest::Sync(self.identity(), assignments),
-        );
+        let request = ConsumerRequest::Sync(self.identity(), assignments);
         self.call(ctx, (coordinator, Lane::Bootstrap), request, bytes);
     }
 

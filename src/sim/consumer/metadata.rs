@@ -7,10 +7,9 @@ use std::sync::Arc;
 
 use crate::kafka::wire::metadata_request_bytes;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::RequestKind;
 use crate::sim::fact::Fact;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::protocol::consumer::ConsumerRequest;
+use crate::sim::protocol::consumer::{ConsumerRequest, RequestKind};
 use crate::sim::protocol::metadata::Image;
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
@@ -86,12 +85,7 @@ impl Consumer {
             .collect();
         let bytes = metadata_request_bytes(self.client_id_bytes(), &name_bytes);
         let request = ConsumerRequest::Metadata(self.topics.clone(), self.settings.topic_creation);
-        self.call(
-            ctx,
-            (broker, Lane::Regular),
-            (RequestKind::Metadata, request),
-            bytes,
-        );
+        self.call(ctx, (broker, Lane::Regular), request, bytes);
     }
 
     /// Handles a Metadata response.

@@ -9,12 +9,14 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::settings::OffsetReset;
 use crate::sim::consumer::Consumer;
-use crate::sim::consumer::in_flight::{RequestKind, Sent};
+use crate::sim::consumer::in_flight::Sent;
 use crate::sim::consumer::subscription::{Assigned, Position};
 use crate::sim::fact::log_event::ConsumerEvent;
 use crate::sim::fact::{Exception, Fact};
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
-use crate::sim::protocol::consumer::{Commit, ConsumerRequest, ConsumerResponse, NO_EPOCH};
+use crate::sim::protocol::consumer::{
+    Commit, ConsumerRequest, ConsumerResponse, NO_EPOCH, RequestKind,
+};
 use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Lane;
 use crate::sim::time::{SimSpan, SimTime};
@@ -64,7 +66,7 @@ impl Consumer {
             let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * unknown.len() as u32;
             let request = ConsumerRequest::Committed(self.group, unknown);
             let to = (coordinator, Lane::Bootstrap);
-            self.call(ctx, to, (RequestKind::Committed, request), bytes);
+            self.call(ctx, to, request, bytes);
         }
     }
 
@@ -81,7 +83,7 @@ impl Consumer {
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * partitions.len() as u32;
         let request = ConsumerRequest::ListOffsets(self.settings.offset_reset, partitions);
         let to = (broker, Lane::Regular);
-        self.call(ctx, to, (RequestKind::ListOffsets, request), bytes);
+        self.call(ctx, to, request, bytes);
     }
 
     /// `auto.offset.reset=none`: `poll()` throws.
@@ -218,7 +220,7 @@ impl Consumer {
         let bytes = OFFSETS_BYTES + OFFSETS_PARTITION_BYTES * offsets.len() as u32;
         let request = ConsumerRequest::Commit(identity, offsets);
         let to = (coordinator, Lane::Bootstrap);
-        self.call(ctx, to, (RequestKind::Commit, request), bytes);
+        self.call(ctx, to, request, bytes);
         true
     }
 

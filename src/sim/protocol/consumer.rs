@@ -107,7 +107,8 @@ pub struct Call {
 }
 
 /// A consumer's request to a broker.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, strum::EnumDiscriminants)]
+#[strum_discriminants(name(RequestKind), doc = "The kind of a [`ConsumerRequest`].")]
 pub(crate) enum ConsumerRequest {
     /// TCP SYN.
     Connect,
