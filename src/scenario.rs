@@ -125,7 +125,10 @@ impl Overrides {
 }
 
 /// The Kafka experience that a scenario assumes (`[scenario] level`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::EnumString, strum::IntoStaticStr,
+)]
+#[strum(serialize_all = "lowercase")]
 pub enum Level {
     /// No Kafka experience.
     Beginner,
@@ -137,17 +140,8 @@ pub enum Level {
 
 impl Level {
     /// The level's keyword in a scenario file.
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Beginner => "beginner",
-            Self::Intermediate => "intermediate",
-            Self::Advanced => "advanced",
-        }
-    }
-
-    fn named(word: &str) -> Option<Self> {
-        let mut levels = [Self::Beginner, Self::Intermediate, Self::Advanced].into_iter();
-        levels.find(|level| level.word() == word)
+    pub fn word(self) -> &'static str {
+        self.into()
     }
 }
 
@@ -263,7 +257,7 @@ impl Scenario {
         let name = name(sources, main);
         let title = head.text("title").unwrap_or(&name).to_owned();
         let description = head.text("description").unwrap_or("").trim().to_owned();
-        let level = head.text("level").and_then(Level::named);
+        let level = head.text("level").and_then(|it| it.parse().ok());
 
         let mut overrides = origin.overrides.clone();
         // The document keeps the duration that its timeline needs.

@@ -8,6 +8,8 @@
 //!
 //! Source: `STATISTICS.md`, `rd_kafka_stats_emit_all`.
 
+use strum::VariantArray;
+
 use super::metric_name::{MetricKind, MetricUnit};
 
 /// Declares one group: variant, name, kind, unit, help.
@@ -27,9 +29,9 @@ macro_rules! metrics {
             /// Every metric of the group, a window with every field.
             pub fn all() -> impl Iterator<Item = Self> {
                 let windows: &[fn(WindowField) -> Self] = &[$(Self::$window,)*];
-                let fields = windows
-                    .iter()
-                    .flat_map(|window| WindowField::ALL.iter().map(move |&field| window(field)));
+                let fields = windows.iter().flat_map(|window| {
+                    WindowField::VARIANTS.iter().map(move |&field| window(field))
+                });
                 [$(Self::$variant,)+].into_iter().chain(fields)
             }
 
@@ -89,7 +91,7 @@ macro_rules! metrics {
 }
 
 /// One metric of a window.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
 pub enum WindowField {
     /// The smallest value, 0 for none.
     Min,
@@ -115,24 +117,6 @@ pub enum WindowField {
     P99,
     /// The 99.99th percentile.
     P9999,
-}
-
-impl WindowField {
-    /// All of them, in the order of the statistics.
-    pub const ALL: &[Self] = &[
-        Self::Min,
-        Self::Max,
-        Self::Avg,
-        Self::Sum,
-        Self::Cnt,
-        Self::Stddev,
-        Self::P50,
-        Self::P75,
-        Self::P90,
-        Self::P95,
-        Self::P99,
-        Self::P9999,
-    ];
 }
 
 metrics! {

@@ -7,7 +7,8 @@
 //! Jackson's default generator writes a string, which is what Java's JSON serializers use.
 
 /// A serializer of keys. The descriptions are the help of `kdrill keys --serializer`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub(crate) enum KeySerializer {
     /// UTF-8 text.
     #[default]
@@ -55,14 +56,8 @@ impl std::error::Error for Unfit {}
 
 impl KeySerializer {
     /// Its name on the command line and in scenarios.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::String => "string",
-            Self::Int32 => "int32",
-            Self::Int64 => "int64",
-            Self::Json => "json",
-            Self::Hex => "hex",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// Appends the serialized `text` to `key`, which is unchanged on error.

@@ -396,7 +396,7 @@ pub struct ConsumerTotals {
 }
 
 /// A group's state at its coordinator, by `ClassicGroupState`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 pub enum GroupState {
     /// No members.
     Empty,
@@ -410,13 +410,8 @@ pub enum GroupState {
 
 impl GroupState {
     /// The name that Kafka's tools print.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Empty => "Empty",
-            Self::PreparingRebalance => "PreparingRebalance",
-            Self::CompletingRebalance => "CompletingRebalance",
-            Self::Stable => "Stable",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -93,7 +93,8 @@ impl Acks {
 }
 
 /// A codec (`compression.type`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum CompressionType {
     /// No compression.
     None,
@@ -112,14 +113,8 @@ impl CompressionType {
     pub const ALL: [Self; 5] = [Self::None, Self::Gzip, Self::Snappy, Self::Lz4, Self::Zstd];
 
     /// The name in a configuration.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Gzip => "gzip",
-            Self::Snappy => "snappy",
-            Self::Lz4 => "lz4",
-            Self::Zstd => "zstd",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// The codec with this name, case-sensitive as the client compares.

@@ -12,7 +12,7 @@ use super::{Entry, PATHS, folder, path_of, stem, text_at};
 use crate::command::units;
 use crate::compact::SortedMap;
 use crate::scenario::extend::EXTENDS_DEPTH_MAX;
-use crate::scenario::{Level, parse};
+use crate::scenario::parse;
 
 #[derive(Deserialize)]
 struct Head {
@@ -90,7 +90,7 @@ pub(super) fn entry(path: &str) -> Option<Entry> {
         category: folder(path).to_owned(),
         title: inherited(|table| &table.title)?.to_owned(),
         question,
-        level: inherited(|table| &table.level).and_then(Level::named),
+        level: inherited(|table| &table.level).and_then(|it| it.parse().ok()),
         duration: units::duration(inherited(|table| &table.duration)?).ok()?,
     })
 }
