@@ -15,11 +15,6 @@ pub(crate) const REASSIGNMENT_EXISTS: &str = "Cannot execute because there is an
     addition to the existing one. The --additional flag can also be used to change the throttle by \
     resubmitting the current reassignment.";
 
-/// `KafkaException` of `send()` after a fatal error of an idempotent producer
-/// (`TransactionManager.maybeFailWithError`).
-pub(crate) const IN_ERROR_STATE: &str =
-    "Cannot execute transactional method because we are in an error state";
-
 /// `ClusterAuthorizationException` of a batch (`Sender.failBatch`).
 pub(crate) const NOT_IDEMPOTENT: &str = "The producer is not authorized to do idempotent sends";
 

@@ -114,7 +114,7 @@ pub enum DefaultValue {
 pub(super) const AT_LEAST_0: Valid = Valid::AtLeast(0);
 pub(super) const AT_LEAST_1: Valid = Valid::AtLeast(1);
 
-/// [`ConfigKey::new`], for the tables of the Java clients.
+/// [`ConfigKey::new`], for the tables in the manner of `ConfigDef`.
 pub(super) const fn key(
     name: &'static str,
     kind: ValueKind,
@@ -122,6 +122,15 @@ pub(super) const fn key(
     help: &'static str,
 ) -> ConfigKey {
     ConfigKey::new(name, kind, default, help)
+}
+
+/// Milliseconds as a 64-bit number, from 0.
+pub(super) const fn long_ms(
+    name: &'static str,
+    default: &'static str,
+    help: &'static str,
+) -> ConfigKey {
+    key(name, ValueKind::Long, default, help).valid(AT_LEAST_0)
 }
 
 impl ConfigKey {

@@ -21,7 +21,7 @@ use super::{ConfigError, ConfigProblem, Note, NoteKind, RaisedIn, all_but_modell
 
 use keys::KEYS;
 pub(crate) use keys::THROTTLED_REPLICAS;
-pub(super) use keys::{CODECS, FOREVER_MS, GZIP_LEVEL, LZ4_LEVEL, ZSTD_LEVEL, key, long_ms};
+pub(super) use keys::{CODECS, FOREVER_MS, GZIP_LEVEL, LZ4_LEVEL, ZSTD_LEVEL};
 
 /// Every key of a topic.
 pub fn table() -> impl Iterator<Item = &'static ConfigKey> {

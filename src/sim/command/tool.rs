@@ -71,8 +71,6 @@ pub(crate) enum ResetTarget {
     Listed,
 }
 
-impl GroupReset {}
-
 /// Quotas that are stored and described, but throttle nothing: by entity and key, as the bits of
 /// an `f64`.
 pub(crate) type StoredQuotas = SortedMap<(QuotaEntity, &'static str), u64>;

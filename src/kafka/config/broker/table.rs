@@ -1,7 +1,9 @@
 //! The table of broker configuration keys, including those of the controller and coordinators.
 
-use super::super::definition::{AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind};
-use super::super::topic::{CODECS, FOREVER_MS, GZIP_LEVEL, LZ4_LEVEL, ZSTD_LEVEL, key, long_ms};
+use super::super::definition::{
+    AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind, key, long_ms,
+};
+use super::super::topic::{CODECS, FOREVER_MS, GZIP_LEVEL, LZ4_LEVEL, ZSTD_LEVEL};
 
 use ValueKind::{Boolean, Double, Int, List, Long, Short, String};
 

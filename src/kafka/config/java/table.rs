@@ -5,15 +5,10 @@
 
 use super::super::class_names::{BYTE_ARRAY_SERIALIZER, DEFAULT_PARTITIONER};
 use super::super::definition::{
-    AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind, key,
+    AT_LEAST_0, AT_LEAST_1, ConfigKey, DefaultValue, Valid, ValueKind, key, long_ms,
 };
 
 use ValueKind::{Boolean, Class, Int, List, Long, String};
-
-/// Milliseconds as a 64-bit number, from 0.
-const fn long_ms(name: &'static str, default: &'static str, help: &'static str) -> ConfigKey {
-    key(name, Long, default, help).valid(AT_LEAST_0)
-}
 
 /// The keys that the client defines before those of security.
 pub(super) const DELIVERY: &[ConfigKey] = &[

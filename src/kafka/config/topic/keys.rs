@@ -1,29 +1,12 @@
 //! The definitions of the topic keys that kdrill models. Brokers share some of them.
 
-use crate::kafka::config::definition::{AT_LEAST_0, AT_LEAST_1, ConfigKey, Valid, ValueKind};
+use crate::kafka::config::definition::{
+    AT_LEAST_0, AT_LEAST_1, ConfigKey, Valid, ValueKind, key, long_ms,
+};
 use ValueKind::{Boolean, Double, Int, List, Long, String as Text};
 
 /// The largest number of milliseconds, where a default means "never".
 pub(in crate::kafka::config) const FOREVER_MS: &str = "9223372036854775807";
-
-/// A key of a topic or a broker.
-pub(in crate::kafka::config) const fn key(
-    name: &'static str,
-    kind: ValueKind,
-    default: &'static str,
-    help: &'static str,
-) -> ConfigKey {
-    ConfigKey::new(name, kind, default, help)
-}
-
-/// Milliseconds as a 64-bit number, from 0.
-pub(in crate::kafka::config) const fn long_ms(
-    name: &'static str,
-    default: &'static str,
-    help: &'static str,
-) -> ConfigKey {
-    key(name, Long, default, help).valid(AT_LEAST_0)
-}
 
 pub(in crate::kafka::config) const CODECS: Valid =
     Valid::OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]);

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::kafka::exception::ExceptionClass;
 use crate::kafka::message;
 use crate::kafka::size::upper_bound_estimate;
+use crate::kafka::transaction_message::IN_ERROR_STATE;
 use crate::sim::fact::Exception;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
 use crate::sim::producer::api::{Closing, Route, SendCall, Sent};
@@ -66,7 +67,7 @@ impl Client {
             return self.fail(ctx, ExceptionClass::IllegalState, message::PRODUCER_CLOSED);
         }
         if self.fatal.is_some() && self.settings.version.checks_state_after_append() {
-            return self.fail(ctx, ExceptionClass::Kafka, message::IN_ERROR_STATE);
+            return self.fail(ctx, ExceptionClass::Kafka, IN_ERROR_STATE);
         }
         let now_ms = ctx.now.as_millis();
         self.metadata.touch(call.topic, now_ms);
