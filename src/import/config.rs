@@ -7,7 +7,7 @@ pub(super) mod names;
 pub(super) mod placeholders;
 mod profiles;
 mod python_clients;
-mod role;
+pub(super) mod role;
 mod sections;
 mod values;
 

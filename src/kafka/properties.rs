@@ -28,21 +28,12 @@ impl MalformedEscape {
     pub const TEXT: &str = "Malformed \\uxxxx encoding.";
 }
 
-/// Parses a file into its entries, or else reports every entry that Java would reject.
-pub fn parse(text: &str) -> Result<Vec<Property>, Vec<MalformedEscape>> {
-    let mut properties = Vec::new();
-    let mut malformed = Vec::new();
-    for (line, logical) in logical_lines(text) {
-        match property(&logical, line) {
-            Ok(property) => properties.push(property),
-            Err(error) => malformed.push(error),
-        }
-    }
-    if malformed.is_empty() {
-        Ok(properties)
-    } else {
-        Err(malformed)
-    }
+/// Parses a file into its entries, or else reports the first that Java would reject.
+pub fn parse(text: &str) -> Result<Vec<Property>, MalformedEscape> {
+    let lines = logical_lines(text).into_iter();
+    lines
+        .map(|(line, logical)| property(&logical, line))
+        .collect()
 }
 
 /// Joins continued lines and drops blanks and comments; each comes with its first line's number.
@@ -197,12 +188,9 @@ mod tests {
     }
 
     #[test]
-    fn every_malformed_escape_is_reported_with_its_line() {
+    fn the_first_malformed_escape_is_reported_with_its_line() {
         let malformed = parse("a=1\nb=\\u12\nc=\\uXYZW\n").unwrap_err();
-        assert_eq!(
-            malformed.iter().map(|error| error.line).collect::<Vec<_>>(),
-            [2, 3]
-        );
+        assert_eq!(malformed.line, 2);
     }
 
     #[test]

@@ -4,6 +4,7 @@
 use crate::compact::SortedMap;
 use crate::import::config::names::{Names, is_variable, key_of_variable};
 use crate::import::config::placeholders::{Variables, shell_defaults};
+use crate::import::config::role::is_client_key;
 use crate::import::document::{self, Entry, Syntax};
 use crate::import::pattern;
 use crate::kafka::config::catalog::Component;
@@ -75,13 +76,7 @@ fn configure_broker(entries: &[Entry]) -> bool {
     let has = |pattern: &regex::Regex| keys.iter().any(|key| pattern.is_match(key));
     let is_shared = |key: &String| {
         pattern!(r"^(listener|zookeeper\.|confluent\.|ssl\.|sasl\.)").is_match(key)
-            || [
-                Component::Producer,
-                Component::Consumer,
-                Component::Librdkafka,
-            ]
-            .iter()
-            .any(|client| client.accepts(key))
+            || is_client_key(key)
     };
     if has(pattern!(r"^(broker\.id|process\.roles|log\.dirs)$")) {
         return 4 * keys.len() > entries.len();

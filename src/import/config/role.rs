@@ -9,7 +9,7 @@ use super::Imported;
 use super::layout::Binding;
 use super::names::{self, normalized};
 
-pub(super) fn is_client_key(key: &str) -> bool {
+pub(in crate::import) fn is_client_key(key: &str) -> bool {
     [
         Component::Producer,
         Component::Consumer,

@@ -11,7 +11,7 @@ pub(super) fn properties(text: &str, out: &mut Entries) -> Result<(), String> {
         return Err(format!("it has more than {ENTRIES_MAX} lines"));
     }
     let parsed = properties::parse(text)
-        .map_err(|errors| format!("line {}: {}", errors[0].line, MalformedEscape::TEXT))?;
+        .map_err(|error| format!("line {}: {}", error.line, MalformedEscape::TEXT))?;
     let separators: Vec<u32> = (1..)
         .zip(text.lines())
         .filter(|(_, line)| matches!(line.trim_end(), "#---" | "!---"))
