@@ -164,7 +164,7 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &mut
         .and_then(|it| transport::text(&it.given, "allow.everyone.if.no.acl.found"));
     if config.acls.as_ref().is_some_and(Vec::is_empty)
         && !world.adds_acls
-        && by_default != Some("true")
+        && !by_default.is_some_and(|it| it.eq_ignore_ascii_case("true"))
     {
         config.acls = Some(Acl::allow_all());
         let note = Problem::new(

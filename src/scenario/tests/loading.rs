@@ -341,3 +341,13 @@ fn the_schema_and_the_reference_know_every_key() {
     assert!(schema["definitions"]["link"]["properties"]["between"].is_object());
     golden("the_schema_and_the_reference_know_every_key", &reference());
 }
+
+#[test]
+fn brokers_that_allow_everyone_in_any_letter_case_get_no_default_acls() {
+    let set = [
+        "cluster.config.authorizer.class.name=Standard",
+        "cluster.config.allow.everyone.if.no.acl.found=TRUE",
+    ];
+    let scenario = load_with(SMALL, &set).unwrap();
+    assert_eq!(scenario.config.acls, Some(Vec::new()));
+}
