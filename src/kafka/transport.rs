@@ -1,7 +1,6 @@
 //! Socket buffers, and TLS and SASL handshake steps, derived from client and broker configurations.
 
-use super::config::catalog::{Component, Pairs};
-use super::version::KafkaVersion;
+use super::config::catalog::Pairs;
 
 /// `net.core.wmem_max` and `rmem_max` of the recorded kernel: the largest size a process can set.
 const EXPLICIT_BUFFER_MAX: u32 = 4 << 20;
@@ -152,24 +151,6 @@ impl ClientTransport {
         });
         std::iter::repeat_n(HandshakeStep::SaslExchange, exchanges)
             .chain(self.sasl.map(|_| HandshakeStep::SaslProof))
-    }
-}
-
-impl BrokerTransport {
-    /// Reads a validated broker configuration.
-    pub(crate) fn of(given: &Pairs) -> Self {
-        let integer = |key| Component::Broker.integer(KafkaVersion::DEFAULT, given, key);
-        let fetcher_bytes = integer("replica.socket.receive.buffer.bytes");
-        let millis = |key| u64::try_from(integer(key)).unwrap_or(0);
-        Self {
-            listener: Buffers::new(
-                integer("socket.send.buffer.bytes"),
-                integer("socket.receive.buffer.bytes"),
-            ),
-            fetcher_window: Buffers::new(0, fetcher_bytes).receive_window,
-            session_ms: Some(millis("connections.max.reauth.ms")).filter(|&ms| ms > 0),
-            failure_delay_ms: millis("connection.failed.authentication.delay.ms"),
-        }
     }
 }
 

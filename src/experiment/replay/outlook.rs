@@ -15,7 +15,6 @@ use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind, Doubt};
 use crate::insight::verdict::expect::expectation::Expectation;
 use crate::insight::verdict::expect::judge::{Outcome, blind_spots};
-use crate::kafka::transport::BrokerTransport;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::scenario::{Overrides, Source};
@@ -72,7 +71,7 @@ fn horizon(config: &Config) -> SimSpan {
                     .controller
                     .leader_imbalance_check_interval_seconds,
             it.settings.retention_check_interval_ms,
-            BrokerTransport::of(&it.given).session_ms.unwrap_or(0),
+            it.settings.transport.session_ms.unwrap_or(0),
         ]
     });
 

@@ -137,14 +137,6 @@ impl Component {
         index.get(name).copied()
     }
 
-    /// A numeric key of a validated configuration, or its default; 0 if it has neither.
-    pub(crate) fn integer(self, version: KafkaVersion, given: &Pairs, name: &str) -> i64 {
-        match self.value(version, given, name) {
-            Some(Value::Integer(number)) => number,
-            _ => 0,
-        }
-    }
-
     /// Any key of a validated configuration, or its default: a number, or else its text.
     pub(crate) fn number_or_text(
         self,
