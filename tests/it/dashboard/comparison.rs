@@ -118,7 +118,7 @@ fn the_table_leads_with_the_metric_that_the_lesson_is_about() {
 
 #[test]
 fn changing_a_control_mid_run_shows_the_partition_skew_before_and_after() {
-    let changed = stage("hot-key", Some(20.0)).type_in("t");
+    let changed = stage("hot-key", Some(20.0)).what_if_controls();
     changed
         .press(&[Up, Up, Up, Right])
         .lists("over the mean 2.4")

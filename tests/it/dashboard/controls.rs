@@ -5,6 +5,7 @@ use std::time::Duration;
 use crossterm::event::KeyCode::{self, Char, Down, End, Enter, Esc, Home, Left, Right, Tab, Up};
 use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};
+use kdrill::tui::state::front_end::ControlSet;
 use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
@@ -63,7 +64,7 @@ const DOUBLE: &str = "producer.trips.config.buffer.memory=67108864";
 #[test]
 fn the_previous_runs_line_does_not_overwrite_the_edge_of_the_area_chart() {
     // Until it is full, the doubled buffer fills as the previous one did, along the dim line.
-    let stage = stage("dead-leader", 60.0).type_in("t");
+    let stage = stage("dead-leader", 60.0).what_if_controls();
     let stage = stage.press(&[Down, Down, Down, Right]).shows("before");
     // The ramp takes 50 s of an 80 s axis, or 20 of 32 columns; seven in eight end in a part block.
     let edges = stage.text().matches(|c| ('▁'..='▇').contains(&c)).count();
@@ -79,7 +80,9 @@ fn differences(shown: &Stage) -> Stage {
 
 #[test]
 fn an_arrow_replays_the_run_and_compares_it_with_the_previous_one() {
-    let stage = stage("full-buffer", 20.0).type_in("t").shows("32 MiB");
+    let stage = stage("full-buffer", 20.0)
+        .what_if_controls()
+        .shows("32 MiB");
     // 2,048 batches of 15 records fill at 4,000 records/s in 7.68 s, and twice as many in 15.36 s.
     let stage = stage.press(&[Down, Down, Down, Right]).shows("before");
     differences(&stage)
@@ -136,16 +139,25 @@ fn commands_reach_both_runs_and_survive_rewinding_saving_and_undoing() {
     let _reached = saved.advance_to(seconds(9.0), u64::MAX);
     assert_eq!(saved.digest(), stage.run.session.digest());
 
+    assert_eq!(
+        stage.run.other.as_ref().unwrap().digest(),
+        digest("full-buffer", &[], &commands, 9.0)
+    );
+
+    // The kill came after the what-if, so it is undone first.
+    let stage = stage.type_in("u").shows("undid `broker kill 2`");
     let stage = stage.type_in("u").shows("undid what if");
     assert_eq!(
         stage.run.session.digest(),
-        digest("full-buffer", &[], &commands, 9.0)
+        digest("full-buffer", &[], &commands[..1], 9.0)
     );
 }
 
 #[test]
 fn a_long_replay_accepts_key_presses_and_then_resumes_the_run() {
-    let mut stage = Stage::new("full-buffer", (120, 36)).at(59.0).type_in("t");
+    let mut stage = Stage::new("full-buffer", (120, 36))
+        .at(59.0)
+        .what_if_controls();
     // The second step may come while the first is being replayed.
     stage = stage.press(&[Down, Down, Down, Right, Right]);
     while stage.run.model.playback.seek.is_some() {
@@ -166,7 +178,7 @@ fn a_long_replay_accepts_key_presses_and_then_resumes_the_run() {
 fn an_invalid_combination_shows_kafkas_error_until_it_is_valid() {
     let explicit =
         "extends = 'full-buffer'\nset = ['producer.trips.config.enable.idempotence=true']";
-    let stage = of_text(explicit, 2.0).type_in("t");
+    let stage = of_text(explicit, 2.0).what_if_controls();
     let before = stage.run.session.digest();
     let stage = stage.press(&[Down; 7]).press(&[Left]);
     let stage = stage
@@ -180,17 +192,12 @@ fn an_invalid_combination_shows_kafkas_error_until_it_is_valid() {
 #[test]
 fn apply_now_deploys_all_changes_together_and_says_what_it_waits_for() {
     let stage = stage("full-buffer", 10.0)
-        .type_in("t")
-        .press(&[Down, Right, Tab]);
-    assert_eq!(
-        stage.run.session.digest(),
-        digest("full-buffer", &[], &[], 10.0)
-    );
+        .what_if_controls()
+        .press(&[Down, Right, Down, Down, Right]);
+    assert!(journal(&stage).is_empty());
     let line = "deploy trips record-size=2048 buffer.memory=67108864";
-    let stage = stage
-        .press(&[Down, Down, Right])
-        .shows(line)
-        .press(&[Enter]);
+    let stage = stage.press(&[Tab, Esc]);
+    assert_eq!(journal(&stage).len(), 1);
     let stage = stage.command("goto 11s").shows("closing: waiting for");
     let stage = stage
         .type_in("w")
@@ -216,9 +223,17 @@ fn apply_now_deploys_all_changes_together_and_says_what_it_waits_for() {
 
 #[test]
 fn a_new_rate_needs_no_restart() {
-    let stage = stage("full-buffer", 2.0)
-        .type_in("t")
-        .press(&[Tab, Left, Enter]);
+    let stage = stage("full-buffer", 2.0).type_in("t").press(&[Left]);
+    assert_eq!(journal(&stage), ["rate trips 5000"]);
+}
+
+#[test]
+fn a_script_without_direct_controls_deploys_only_on_enter() {
+    let mut stage = stage("full-buffer", 2.0);
+    stage.run.model.front_end.controls = ControlSet::Indirect;
+    let stage = stage.type_in("t").press(&[Tab, Left]);
+    assert!(journal(&stage).is_empty());
+    let stage = stage.shows("rate trips 5000").press(&[Enter]);
     assert_eq!(journal(&stage), ["rate trips 5000"]);
 }
 
@@ -245,7 +260,7 @@ fn every_main_setting_of_both_clients_can_be_stepped() {
         for row in 0..rows {
             let step = |key| {
                 of_text(&text, 1.0)
-                    .type_in("t")
+                    .what_if_controls()
                     .press(&vec![Down; row])
                     .press(&[key])
             };
@@ -272,7 +287,7 @@ fn every_main_setting_of_both_clients_can_be_stepped() {
 #[test]
 fn any_other_setting_can_be_searched_for() {
     let stage = stage("full-buffer", 1.0)
-        .type_in("t")
+        .what_if_controls()
         .lacks("retry.backoff.ms");
     let stage = stage.find("retry.backoff.ms").press(&[Right]);
     let stage = stage
@@ -289,7 +304,7 @@ fn a_what_if_that_a_command_overrides_says_so() {
         .command("rate trips 3000")
         .command("goto 2s");
     stage
-        .type_in("t")
+        .what_if_controls()
         .press(&[Right])
         .shows("rate is 3,000 now");
 }
@@ -545,7 +560,7 @@ fn completion_and_help_know_the_settings() {
         .shows("buffer.memory=67108864");
     open()
         .command("config linger")
-        .shows("what if trips  linger.ms <")
+        .shows("tune trips  linger.ms <")
         .lacks("batch.size");
     open()
         .command("help linger")

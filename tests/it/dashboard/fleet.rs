@@ -79,7 +79,7 @@ fn row(stage: &Stage, text: &str) -> Vec<String> {
 
 #[test]
 fn the_blocked_producer_is_followed_until_another_is_pinned() {
-    let stage = after(CUT, 8.0).shows("fill trip-3").press(&[Right]);
+    let stage = after(CUT, 8.0).shows("fill trip-3").type_in("}");
     let stage = stage.at(15.0).shows("fill trip-4").shows("pinned");
     stage.type_in("p").shows("fill trip-3").lacks("pinned");
 }

@@ -90,7 +90,8 @@ fn a_row_of_the_flow_can_be_explained() {
     let stage = Stage::new("dead-leader", SIZE)
         .at(25.0)
         .type_in("1")
-        .press(&[Down, Enter]);
+        .press(&[Down])
+        .type_in("w");
     stage.shows("Why: events-2").shows("broker 1 killed");
 }
 

@@ -390,7 +390,7 @@ fn the_key_control_steps_through_all_forms_and_back() {
         );
         let digest = stage.run.session.digest();
         let plain = keys(&stage);
-        let mut stage = stage.type_in("t").press(&[Up, Down, Down, Down]);
+        let mut stage = stage.what_if_controls().press(&[Up, Down, Down, Down]);
         // Up to three keys get 7 more each; then each gets 50 sub-keys.
         let salted = count + 7 * count.min(3);
         for (first, count) in [
@@ -441,7 +441,7 @@ fn a_what_if_restores_the_default_partitioner() {
         config = { "partitioner.class" = "com.example.Crc32", "linger.ms" = 7 }
         load = [{ topic = "events", rate = 50, key = ["a", "b"] }]"#;
     let changed = of_text(tables, 1.0)
-        .type_in("t")
+        .what_if_controls()
         .press(&[Up, Down])
         .press(&[Left]);
     let without = of_text(
@@ -453,21 +453,13 @@ fn a_what_if_restores_the_default_partitioner() {
 
 #[test]
 fn apply_now_adds_partitions_but_removes_none() {
-    let open = || {
-        stage("two-clients", 2.0)
-            .type_in("t")
-            .press(&[Tab, Up, Up, Up])
-    };
-    let grown = open()
-        .press(&[Right])
-        .shows("--alter")
-        .press(&[Enter])
-        .at(3.0);
+    let open = || stage("two-clients", 2.0).type_in("t").press(&[Up, Up, Up]);
+    let grown = open().press(&[Right]).at(3.0);
     assert_eq!(grown.run.session.simulation().partition_count(), 12);
-    let refused = open().press(&[Left, Enter]).shows("✗");
+    let refused = open().press(&[Left]).shows("✗");
     assert!(refused.run.session.journal().is_empty());
     open()
-        .press(&[Right, Down, Down, Down, Right])
+        .press(&[Tab, Right, Down, Down, Down, Right, Tab])
         .shows("separately");
 }
 
@@ -492,7 +484,9 @@ fn what_if_takes_the_names_of_the_topic_controls() {
 
 #[test]
 fn the_codec_control_notes_that_random_values_do_not_compress() {
-    let stage = stage("two-clients", 1.0).type_in("t").press(&[Down; 6]);
+    let stage = stage("two-clients", 1.0)
+        .what_if_controls()
+        .press(&[Down; 6]);
     let stage = stage.press(&[Right]).shows("(compresses-to 1)");
     stage
         .press(&[Up; 4])

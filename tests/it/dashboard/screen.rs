@@ -338,10 +338,10 @@ fn the_last_of_thousands_of_partitions_is_reachable() {
 }
 
 #[test]
-fn the_right_arrow_selects_the_next_producer_in_single_producer_panes() {
+fn the_right_brace_selects_the_next_producer_in_single_producer_panes() {
     let stage = Stage::new("ten-quiet-producers", MEDIUM).at(2.0);
     assert!(stage.text().contains("(1 of 10)"), "{}", stage.text());
-    let stage = stage.press(&[KeyCode::Right, KeyCode::Right]);
+    let stage = stage.type_in("}}");
     assert!(stage.text().contains("(3 of 10)"), "{}", stage.text());
 }
 

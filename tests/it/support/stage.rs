@@ -8,7 +8,7 @@ use kdrill::scenario::{Overrides, Scenario, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use kdrill::tui::run::Loader;
-use kdrill::tui::state::front_end::{ControlSet, Origin};
+use kdrill::tui::state::front_end::Origin;
 use kdrill::tui::state::msg::Effect;
 use kdrill::tui::state::pace::Speed;
 use kdrill::tui::state::playback::Life;
@@ -30,11 +30,10 @@ pub struct Stage {
 }
 
 /// A run whose seeks and frames always reach their target, however slow the machine is. A test of
-/// an interruption sets [`Patience::Frame`]. Its keys are those of a script without a header.
+/// an interruption sets [`Patience::Frame`].
 pub fn run_of(session: Session, settings: Settings) -> Run {
     let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
     run.patience = Patience::Whole;
-    run.model.front_end.controls = ControlSet::Indirect;
     run
 }
 
@@ -126,6 +125,11 @@ impl Stage {
     /// Enters a line at the prompt.
     pub fn submit(self, line: &str) -> Self {
         self.type_in(":").type_in(line).press(&[ENTER])
+    }
+
+    /// Opens the producer's controls in a run that is not over, and switches them to what-ifs.
+    pub fn what_if_controls(self) -> Self {
+        self.type_in("t").press(&[KeyCode::Tab])
     }
 
     pub fn resized(mut self, (width, height): (u16, u16)) -> Self {
