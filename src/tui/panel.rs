@@ -38,6 +38,7 @@ pub(super) mod room;
 mod runbook;
 pub(super) mod settings;
 pub(super) mod sheet;
+mod text_pane;
 pub(super) mod trend;
 mod views;
 pub(super) mod wait;
@@ -90,7 +91,7 @@ type Selectable<'a> = (Box<dyn Panel + 'a>, Vec<RowKey>);
 
 /// Like [`read`], but also returns the keys of the selectable rows.
 pub(crate) fn read_rows<'a>(scene: &'a Scene<'a>, pane: Pane, area: Rect) -> Selectable<'a> {
-    if let Some(panel) = remark::Remark::read(scene, pane) {
+    if let Some(panel) = remark::read(scene, pane, area) {
         return without_rows(panel);
     }
     scene.read_view(pane, area)

@@ -7,7 +7,7 @@ use ratatui::layout::{Position, Rect};
 use crate::command::screen::Moment;
 use crate::sim::time::SimTime;
 use crate::tui::layout::lanes;
-use crate::tui::panel::header::Header;
+use crate::tui::panel::header;
 use crate::tui::render::plan::Plan;
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Layer;
@@ -78,10 +78,7 @@ fn time_axis(plan: &Plan, scene: &Scene<'_>) -> (Rect, TimeWindow) {
         from: SimTime::ZERO,
         to: scene.session.end(),
     };
-    (
-        Header::read(scene).timeline_area(plan.dashboard.header),
-        run,
-    )
+    (header::timeline_area(scene, plan.dashboard.header), run)
 }
 
 fn seek(timeline: Rect, at: Position, window: TimeWindow) -> Msg {

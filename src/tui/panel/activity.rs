@@ -2,12 +2,12 @@
 //! events, newest first and untruncated. The latest error moves up as far as it takes to be on the
 //! first page.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::events::{self, Item};
-use super::{Panel, list, warnings};
+use super::text_pane::TextPane;
+use super::warnings;
 use crate::compact::SortedMap;
 use crate::insight::diagnosis::statement::Statement;
 use crate::insight::diagnosis::warning::Standing;
@@ -19,7 +19,6 @@ use crate::sim::time::SimSpan;
 use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 
 /// The events pane has the older ones.
@@ -32,15 +31,6 @@ struct Block {
     key: RowKey,
     lines: Vec<Line<'static>>,
     is_error: bool,
-}
-
-#[derive(Debug)]
-pub(super) struct Activity<'a> {
-    scene: &'a Scene<'a>,
-    /// The visible lines.
-    lines: Vec<Line<'static>>,
-    /// The number of lines that were wrapped.
-    length: usize,
 }
 
 /// The lines of the list, each with the key of its row.
@@ -170,105 +160,76 @@ fn is_repeated(scene: &Scene<'_>, item: &Item<'_>, all: &[Item<'_>]) -> bool {
     }
 }
 
-impl<'a> Activity<'a> {
-    pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let theme = scene.theme();
-        let config = scene.config();
-        let active = warning_blocks(scene, area.width);
-        let is_scripted = scene.is_scripted();
-        let items = events::items(scene);
-        let is_shown =
-            |item: &Item<'_>| scene.shows(Pane::Warnings, || sentence(item.row.fact, config));
-        let is_repeated = |item: &Item<'_>| is_repeated(scene, item, &items);
-        let block = |key, item: &Item<'_>| Block {
-            key,
-            lines: events::wrapped(scene, item, area.width),
-            is_error: severity(item.row.fact) == Severity::Error,
-        };
-        let latest = events::latest_errors(&items).first().copied();
-        let latest = latest
-            .filter(|&index| is_shown(&items[index]) && !is_repeated(&items[index]))
-            .and_then(|index| {
-                let mut block = block(events::keys(&items).nth(index)?, &items[index]);
-                block.lines = events::fitted(scene, &items[index], block.lines, area);
-                Some(block)
-            });
-        let important = events::keys(&items)
-            .zip(&items)
-            .filter(|(_, it)| is_scripted || severity(it.row.fact) > Severity::Info)
-            .filter(|(_, it)| is_shown(it))
-            .filter(|(_, it)| match it.row.fact {
-                // A symptom has the text of its warning.
-                Fact::Symptom(symptom) => {
-                    scene.is_first_to_say(Pane::Events, Statement::of_symptom(symptom, config))
-                }
-                _ => !is_repeated(it),
-            })
-            .take(EVENTS_MAX)
-            .map(|(key, it)| block(key, it));
-        let height = usize::from(area.height);
-        let scroll = usize::from(scene.model.panes[Pane::Warnings].scroll);
-        // Wrapping is costly, and only the focused pane needs to know its length.
-        let needed = if scene.model.panes.is_focused(Pane::Warnings) {
-            usize::MAX
-        } else {
-            scroll + height
-        };
-        let Arranged {
-            lines,
-            keys,
-            cut_error,
-        } = Arranged::new(active.chain(important), latest, height, needed);
-        let length = lines.len();
-        let first = scroll.min(length.saturating_sub(height));
-        let mut lines = warnings::page(theme, lines, &keys, first, area);
-        if let Some(start) =
-            cut_error.filter(|_| first == 0 && scene.model.panes.selected.is_none())
-        {
-            lines.truncate(start);
-            let more = format!("{} more errors", theme.glyphs.more_below);
-            lines.push(theme.dim(more).into());
-        }
-        (
-            Self {
-                scene,
-                lines,
-                length,
-            },
-            keys,
-        )
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (TextPane, Vec<RowKey>) {
+    let theme = scene.theme();
+    let config = scene.config();
+    let active = warning_blocks(scene, area.width);
+    let is_scripted = scene.is_scripted();
+    let items = events::items(scene);
+    let is_shown =
+        |item: &Item<'_>| scene.shows(Pane::Warnings, || sentence(item.row.fact, config));
+    let is_repeated = |item: &Item<'_>| is_repeated(scene, item, &items);
+    let block = |key, item: &Item<'_>| Block {
+        key,
+        lines: events::wrapped(scene, item, area.width),
+        is_error: severity(item.row.fact) == Severity::Error,
+    };
+    let latest = events::latest_errors(&items).first().copied();
+    let latest = latest
+        .filter(|&index| is_shown(&items[index]) && !is_repeated(&items[index]))
+        .and_then(|index| {
+            let mut block = block(events::keys(&items).nth(index)?, &items[index]);
+            block.lines = events::fitted(scene, &items[index], block.lines, area);
+            Some(block)
+        });
+    let important = events::keys(&items)
+        .zip(&items)
+        .filter(|(_, it)| is_scripted || severity(it.row.fact) > Severity::Info)
+        .filter(|(_, it)| is_shown(it))
+        .filter(|(_, it)| match it.row.fact {
+            // A symptom has the text of its warning.
+            Fact::Symptom(symptom) => {
+                scene.is_first_to_say(Pane::Events, Statement::of_symptom(symptom, config))
+            }
+            _ => !is_repeated(it),
+        })
+        .take(EVENTS_MAX)
+        .map(|(key, it)| block(key, it));
+    let height = usize::from(area.height);
+    let scroll = usize::from(scene.model.panes[Pane::Warnings].scroll);
+    // Wrapping is costly, and only the focused pane needs to know its length.
+    let needed = if scene.model.panes.is_focused(Pane::Warnings) {
+        usize::MAX
+    } else {
+        scroll + height
+    };
+    let Arranged {
+        lines,
+        keys,
+        cut_error,
+    } = Arranged::new(active.chain(important), latest, height, needed);
+    let length = lines.len();
+    let first = scroll.min(length.saturating_sub(height));
+    let mut lines = warnings::page(theme, lines, &keys, first, area);
+    if let Some(start) = cut_error.filter(|_| first == 0 && scene.model.panes.selected.is_none()) {
+        lines.truncate(start);
+        let more = format!("{} more errors", theme.glyphs.more_below);
+        lines.push(theme.dim(more).into());
     }
+    let has_warning = scene.session.insight().warnings().active().next().is_some();
+    if lines.is_empty() && (!has_warning || scene.is_secret()) {
+        lines.push(theme.dim("no warnings, faults or errors").into());
+    }
+    (TextPane::page(value(scene), lines, length), keys)
 }
 
-impl Panel for Activity<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        let theme = self.scene.theme();
-        let warnings = self.scene.session.insight().warnings();
-        let active = warnings.active().count();
-        match (active, warnings.all().len() - active) {
-            _ if self.scene.is_secret() => theme.dim("warnings hidden").into(),
-            (0, 0) => Line::default(),
-            (active, past) => warnings::counts(theme, active, past),
-        }
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.length, area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let has_warning = self
-            .scene
-            .session
-            .insight()
-            .warnings()
-            .active()
-            .next()
-            .is_some();
-        if self.lines.is_empty() && (!has_warning || self.scene.is_secret()) {
-            let style = self.scene.theme().styles.text.dim;
-            text::put(buffer, area, (0, 0), "no warnings, faults or errors", style);
-        }
-        text::put_lines(buffer, area, &self.lines);
+fn value(scene: &Scene<'_>) -> Line<'static> {
+    let theme = scene.theme();
+    let warnings = scene.session.insight().warnings();
+    let active = warnings.active().count();
+    match (active, warnings.all().len() - active) {
+        _ if scene.is_secret() => theme.dim("warnings hidden").into(),
+        (0, 0) => Line::default(),
+        (active, past) => warnings::counts(theme, active, past),
     }
 }

@@ -1,7 +1,6 @@
 //! The dashboard's consumers pane: each consumer group's state, lag and rates, notes on its
 //! problems, and its members' assignments.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -18,126 +17,86 @@ use crate::sim::ids::{ConsumerIndex, PartitionIndex};
 use crate::sim::time::SimSpan;
 use crate::sim::view::{ConsumerView, GroupState, GroupView, LoopState, MemberStage, ProcessState};
 use crate::text::number;
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::scroll::Extent;
 use crate::tui::state::steady::Part;
 use crate::tui::style::text;
-use crate::tui::style::theme::Theme;
 
 /// Shorter work between two polls counts as polling.
 const LONG_WORK: SimSpan = SimSpan::from_seconds(2);
 
-/// The content of the consumers pane.
-#[derive(Debug)]
-pub(crate) struct Consumers<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
-    /// The visible lines.
-    pub lines: Vec<Line<'static>>,
-    /// Members without an assignment, over all groups.
-    pub idle: u32,
-    /// The total lag of all groups, in records.
-    pub lag: u64,
-    rows: usize,
+/// Reads the pane's current content and its row keys.
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (TextPane, Vec<RowKey>) {
+    let groups = scene.session.insight().groups();
+    let all = (0..).map(ConsumerIndex).zip(&scene.config().consumers);
+    let consumers: Vec<_> = all
+        .filter(|it| scene.session.simulation().deployed_at(it.0).is_some())
+        .collect();
+    let mut rows: Vec<_> = groups
+        .iter()
+        .map(|it| vec![RowKey::Group(it.index)])
+        .collect();
+    for &(index, consumer) in &consumers {
+        if let Some(group) = rows.get_mut(consumer.group.index()) {
+            group.push(RowKey::Consumer(consumer.group, index));
+        }
+    }
+    if consumers.len() + groups.len() > usize::from(area.height) {
+        for (group, rows) in groups.iter().zip(&mut rows) {
+            lagging_first(scene, group, &mut rows[1..]);
+        }
+    }
+    let mut order: Vec<_> = (0..groups.len()).collect();
+    let height = area.height.saturating_sub(consumers.len() as u16);
+    scene.worst_first(Pane::Markers, &mut order, height, |it| {
+        (
+            groups[it].state != GroupState::Stable,
+            (unread(scene, &groups[it]) / LAG_MIN).checked_ilog10(),
+        )
+    });
+    let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
+    keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key, u16::MAX).to_string()));
+    // A group's notes are further lines of its row.
+    // They are costly in a fleet, so groups below the page get theirs when it reaches them.
+    let reach = usize::from(
+        scene.model.panes[Pane::Markers]
+            .scroll
+            .saturating_add(area.height),
+    );
+    let with_notes = |(index, &key): (usize, &RowKey)| {
+        let notes = (index < reach).then(|| notes_of(scene, key, area.width));
+        let notes = notes.into_iter().flatten().map(Some);
+        [None].into_iter().chain(notes).map(move |note| (key, note))
+    };
+    let rows: Vec<_> = keys.iter().enumerate().flat_map(with_notes).collect();
+    let keys: Vec<_> = rows.iter().map(|&(key, _)| key).collect();
+    let visible = scene.visible(Pane::Markers, &rows, area.height).iter();
+    let lines = visible.map(|(key, note)| {
+        note.clone()
+            .unwrap_or_else(|| line(scene, *key, area.width))
+    });
+    let pane = TextPane {
+        ellipsis: scene.theme().glyphs.ellipsis,
+        ..TextPane::page(value(scene, groups), lines.collect(), keys.len())
+    };
+    (pane, keys)
 }
 
-impl<'a> Consumers<'a> {
-    /// Reads the pane's current content and its row keys.
-    pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let groups = scene.session.insight().groups();
-        let accounts = scene.session.accounts();
-        let lags: Vec<_> = groups
-            .iter()
-            .map(|it| accounts.lag(it).unwrap_or(0))
-            .collect();
-        let all = (0..).map(ConsumerIndex).zip(&scene.config().consumers);
-        let consumers: Vec<_> = all
-            .filter(|it| scene.session.simulation().deployed_at(it.0).is_some())
-            .collect();
-        let mut rows: Vec<_> = groups
-            .iter()
-            .map(|it| vec![RowKey::Group(it.index)])
-            .collect();
-        for &(index, consumer) in &consumers {
-            if let Some(group) = rows.get_mut(consumer.group.index()) {
-                group.push(RowKey::Consumer(consumer.group, index));
-            }
-        }
-        if consumers.len() + groups.len() > usize::from(area.height) {
-            for (group, rows) in groups.iter().zip(&mut rows) {
-                lagging_first(scene, group, &mut rows[1..]);
-            }
-        }
-        let mut order: Vec<_> = (0..groups.len()).collect();
-        let height = area.height.saturating_sub(consumers.len() as u16);
-        scene.worst_first(Pane::Markers, &mut order, height, |it| {
-            (
-                groups[it].state != GroupState::Stable,
-                (unread(scene, &groups[it]) / LAG_MIN).checked_ilog10(),
-            )
-        });
-        let mut keys: Vec<_> = order.iter().flat_map(|&it| &rows[it]).copied().collect();
-        keys.retain(|&key| scene.shows(Pane::Markers, || line(scene, key, u16::MAX).to_string()));
-        // A group's notes are further lines of its row.
-        // They are costly in a fleet, so groups below the page get theirs when it reaches them.
-        let reach = usize::from(
-            scene.model.panes[Pane::Markers]
-                .scroll
-                .saturating_add(area.height),
-        );
-        let with_notes = |(index, &key): (usize, &RowKey)| {
-            let notes = (index < reach).then(|| notes_of(scene, key, area.width));
-            let notes = notes.into_iter().flatten().map(Some);
-            [None].into_iter().chain(notes).map(move |note| (key, note))
-        };
-        let rows: Vec<_> = keys.iter().enumerate().flat_map(with_notes).collect();
-        let keys: Vec<_> = rows.iter().map(|&(key, _)| key).collect();
-        let visible = scene.visible(Pane::Markers, &rows, area.height).iter();
-        let pane = Self {
-            theme: scene.theme(),
-            lines: visible
-                .map(|(key, note)| {
-                    note.clone()
-                        .unwrap_or_else(|| line(scene, *key, area.width))
-                })
-                .collect(),
-            idle: groups.iter().map(|group| group.idle).sum(),
-            lag: lags.iter().sum(),
-            rows: keys.len(),
-        };
-        (pane, keys)
-    }
-}
-
-impl Panel for Consumers<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        let styles = self.theme.styles;
-        match self.idle {
-            0 => Span::styled(
-                format!(
-                    "lag {} {}",
-                    number::short(self.lag as f64),
-                    number::plural(self.lag, "record", "records")
-                ),
-                styles.frame.value,
-            )
-            .into(),
-            idle => Span::styled(format!("{idle} idle"), styles.tone.warn).into(),
-        }
+/// The members without an assignment, or else the lag of all groups.
+fn value(scene: &Scene<'_>, groups: &[GroupView]) -> Span<'static> {
+    let styles = scene.theme().styles;
+    let idle: u32 = groups.iter().map(|group| group.idle).sum();
+    if idle > 0 {
+        return Span::styled(format!("{idle} idle"), styles.tone.warn);
     }
 
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.rows, area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        for (row, line) in (0..area.height).zip(&self.lines) {
-            text::put_line_cut(buffer, area, row, line, self.theme.glyphs.ellipsis);
-        }
-    }
+    let accounts = scene.session.accounts();
+    let lag: u64 = groups.iter().filter_map(|it| accounts.lag(it)).sum();
+    let unit = number::plural(lag, "record", "records");
+    let text = format!("lag {} {unit}", number::short(lag as f64));
+    Span::styled(text, styles.frame.value)
 }
 
 /// The part of a group's lag that does not rise and fall with each commit.

@@ -3,7 +3,6 @@
 
 mod errors;
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -17,12 +16,10 @@ use crate::sim::config::Config;
 use crate::sim::fact::{BrokerState, Fact};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
-use crate::tui::keys::line_edit::LineEdit;
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::scroll::Extent;
 use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
@@ -35,76 +32,61 @@ const WIDTH_ALIGNED: u16 = 100;
 /// Repeats of an exception that go on for this long are shown with their end.
 const LASTING: SimSpan = SimSpan::from_seconds(1);
 
-/// The content of the events pane.
-#[derive(Debug)]
-pub struct Events<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
-    /// Entries that the filter lets through.
-    pub(crate) matching: usize,
-    /// The number of events so far, including folded repeats.
-    pub seen: u64,
-    /// The filter; empty shows everything.
-    pub filter: String,
-    /// The visible lines, from the top.
-    lines: Vec<Line<'static>>,
-    /// The number of lines, counting one for each entry that is far above the page.
-    length: usize,
-}
-
-impl<'a> Events<'a> {
-    /// The pane, and the row of each line from the newest.
-    pub(crate) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let items = items(scene);
-        let height = usize::from(area.height);
-        let scroll = usize::from(scene.model.panes[Pane::Events].scroll);
-        // Formatting is costly, so it ends one page above the visible one.
-        let pages = if scene.model.panes.is_focused(Pane::Events) {
-            2
-        } else {
-            1
-        };
-        let mut blocks = Vec::new();
-        let mut rows = Vec::new();
-        for (key, item) in keys(&items).zip(&items) {
-            let mut count = 1;
-            if rows.len() < scroll + pages * height {
-                let is_skipped =
-                    rows.len() + height < scroll.min(items.len().saturating_sub(height));
-                let block = if is_skipped && !item.wraps() {
-                    vec![Line::default()]
-                } else {
-                    lines(scene, item, area.width)
-                };
-                count = block.len();
-                blocks.push(block);
-            }
-            rows.resize(rows.len() + count, key);
+/// The pane, and the row of each line from the newest.
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (TextPane, Vec<RowKey>) {
+    let items = items(scene);
+    let height = usize::from(area.height);
+    let scroll = usize::from(scene.model.panes[Pane::Events].scroll);
+    // Formatting is costly, so it ends one page above the visible one.
+    let pages = if scene.model.panes.is_focused(Pane::Events) {
+        2
+    } else {
+        1
+    };
+    let mut blocks = Vec::new();
+    let mut rows = Vec::new();
+    for (key, item) in keys(&items).zip(&items) {
+        let mut count = 1;
+        if rows.len() < scroll + pages * height {
+            let is_skipped = rows.len() + height < scroll.min(items.len().saturating_sub(height));
+            let block = if is_skipped && !item.wraps() {
+                vec![Line::default()]
+            } else {
+                lines(scene, item, area.width)
+            };
+            count = block.len();
+            blocks.push(block);
         }
-        let is_browsing = scroll > 0
-            || (scene.model.panes.is_focused(Pane::Events) && scene.model.panes.selected.is_some());
-        let lines = if is_browsing {
-            let first = scroll.min(rows.len().saturating_sub(height));
-            let newest_first = blocks.into_iter().flat_map(|block| block.into_iter().rev());
-            let mut page: Vec<_> = newest_first.skip(first).take(height).collect();
-            page.reverse();
-            page
-        } else {
-            latest_page(scene, &items, blocks, area)
-        };
-        let pane = Self {
-            theme: scene.theme(),
-            matching: items.len(),
-            seen: scene.session.insight().log().seen(),
-            filter: scene
-                .filter(Pane::Events)
-                .map(LineEdit::text)
-                .unwrap_or_default(),
-            lines,
-            length: rows.len(),
-        };
-        (pane, rows)
+        rows.resize(rows.len() + count, key);
     }
+    let is_browsing = scroll > 0
+        || (scene.model.panes.is_focused(Pane::Events) && scene.model.panes.selected.is_some());
+    let mut lines = if is_browsing {
+        let first = scroll.min(rows.len().saturating_sub(height));
+        let newest_first = blocks.into_iter().flat_map(|block| block.into_iter().rev());
+        let mut page: Vec<_> = newest_first.skip(first).take(height).collect();
+        page.reverse();
+        page
+    } else {
+        latest_page(scene, &items, blocks, area)
+    };
+
+    let theme = scene.theme();
+    let (value, absence) = match scene.filter(Pane::Events) {
+        Some(_) => (format!("{} matching", items.len()), "no matching events"),
+        None => (
+            number::count(scene.session.insight().log().seen()),
+            "no events yet",
+        ),
+    };
+    if lines.is_empty() {
+        lines.push(theme.dim(absence).into());
+    }
+    let pane = TextPane {
+        ellipsis: theme.glyphs.ellipsis,
+        ..TextPane::page(theme.dim(value), lines, rows.len())
+    };
+    (pane, rows)
 }
 
 /// The latest errors and as many of the newest entries as fit whole, oldest first. `blocks` has the
@@ -405,33 +387,4 @@ fn hanging(
     ));
     let rest = parts.map(|part| Line::from(Span::styled(format!("{:indent$}{part}", ""), style)));
     std::iter::once(first).chain(rest).collect()
-}
-
-impl Panel for Events<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        let styles = self.theme.styles;
-        if self.filter.is_empty() {
-            return Line::from(Span::styled(number::count(self.seen), styles.text.dim));
-        }
-        Span::styled(format!("{} matching", self.matching), styles.text.dim).into()
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.length, area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        if self.lines.is_empty() {
-            let text = if self.filter.is_empty() {
-                "no events yet"
-            } else {
-                "no matching events"
-            };
-            text::put(buffer, area, (0, 0), text, self.theme.styles.text.dim);
-        }
-        for (row, line) in self.lines.iter().take(usize::from(area.height)).enumerate() {
-            let ellipsis = self.theme.glyphs.ellipsis;
-            text::put_line_cut(buffer, area, row as u16, line, ellipsis);
-        }
-    }
 }

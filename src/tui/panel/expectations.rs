@@ -1,7 +1,6 @@
 //! The dashboard's expectations pane: whether each of the scenario's expectations has held, failed
 //! or is undecided, with its observed value.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -9,10 +8,9 @@ use ratatui::text::{Line, Span};
 use crate::compact::Sort;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::text::number;
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -20,23 +18,40 @@ use crate::tui::style::theme::Theme;
 const OBSERVED_CELLS_MIN: u16 = 16;
 
 /// The content of the expectations pane.
-#[derive(Debug)]
-pub(crate) struct Expectations<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
+struct Expectations<'a> {
+    theme: &'a Theme,
     /// All expectations: failed ones first, then inconclusive ones, each in the scenario's order.
-    pub(crate) judgements: Vec<&'a Judgement>,
+    judgements: Vec<&'a Judgement>,
     /// Those whose observed value must be shown in full.
     explained: Vec<&'a Judgement>,
-    first: u16,
     /// Whether the user has changed the run that the expectations were written for.
     is_outdated: bool,
     caveats: Vec<String>,
 }
 
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> TextPane {
+    let theme = scene.theme();
+    let all = Expectations::of(scene);
+    let mut value = all.counts();
+    let mut short_value = None;
+    if all.is_outdated && !value.spans.is_empty() {
+        value.push_span(Span::styled(", outdated", theme.styles.tone.warn));
+        short_value = Some(Span::styled("outdated", theme.styles.tone.warn).into());
+    }
+
+    let first = scene.model.panes[Pane::Expectations].scroll;
+    let mut pane = TextPane {
+        short_value,
+        ..TextPane::scrolled(value, all.lines(area.width), first.into(), area)
+    };
+    if all.judgements.is_empty() {
+        pane.lines.push(theme.dim("no expectations").into());
+    }
+    pane
+}
+
 impl<'a> Expectations<'a> {
-    /// Reads the pane's current content.
-    pub fn read(scene: &'a Scene<'a>) -> Self {
+    fn of(scene: &Scene<'a>) -> Self {
         let insight = scene.session.insight();
         let needs_reason = |index, judgement: &Judgement| match judgement.outcome {
             Outcome::Failed | Outcome::Inconclusive => true,
@@ -63,12 +78,10 @@ impl<'a> Expectations<'a> {
             .into_iter()
             .filter(|_| !scene.is_secret() && !judgements.is_empty());
         let caveats = caveats.map(|it| it.text()).collect();
-        let first = scene.model.panes[Pane::Expectations].scroll;
         Self {
             theme: scene.theme(),
             judgements,
             explained,
-            first,
             caveats,
             is_outdated: scene.session.are_expectations_outdated(),
         }
@@ -150,10 +163,9 @@ impl<'a> Expectations<'a> {
         }
         lines
     }
-}
 
-impl Panel for Expectations<'_> {
-    fn value(&self, width: u16) -> Line<'static> {
+    /// How many have each outcome.
+    fn counts(&self) -> Line<'static> {
         let styles = self.theme.styles;
         let mut spans = Vec::new();
         for (outcome, word) in [
@@ -170,26 +182,7 @@ impl Panel for Expectations<'_> {
                 spans.push(Span::styled(format!("{count} {word}"), style));
             }
         }
-        if self.is_outdated && !spans.is_empty() {
-            spans.push(Span::styled(", outdated", styles.tone.warn));
-            if Line::from(spans.clone()).width() > width.into() {
-                return Span::styled("outdated", styles.tone.warn).into();
-            }
-        }
         Line::from(spans)
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.lines(area.width).len(), area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        if self.judgements.is_empty() {
-            let text = "no expectations";
-            text::put(buffer, area, (0, 0), text, self.theme.styles.text.dim);
-        }
-        let first = usize::from(self.first.min(self.extent(area).scroll_max()));
-        text::put_lines(buffer, area, &self.lines(area.width)[first..]);
     }
 }
 

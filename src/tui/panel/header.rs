@@ -23,8 +23,7 @@ use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::playback::Life;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
-use crate::tui::style::theme::Theme;
-use crate::tui::widget::timeline::{Mark, Timeline};
+use crate::tui::widget::timeline::Timeline;
 
 /// In a narrower header, an alarm or a lesson's result displaces the actual speed and the seed.
 const WIDE_CELLS_MIN: u16 = 100;
@@ -33,64 +32,6 @@ const STATE_CELLS_USUAL: usize = 36;
 const ALARM_PART_CELLS_MIN: usize = 16;
 /// So is the title.
 const TITLE_CELLS_MIN: u16 = 20;
-
-/// The content of the header.
-#[derive(Debug)]
-pub(crate) struct Header<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
-    /// The scenario's name.
-    pub name: &'a str,
-    /// The scenario's title, or `rehearsal` while that would reveal the cause.
-    pub title: &'a str,
-    /// The alert that fires, or else the what-ifs and the focus, in place of the title.
-    pub(crate) alarm: Option<Line<'static>>,
-    /// What reproduces the run: its seed or its variant.
-    origin: String,
-    /// The current simulated time.
-    pub now: SimTime,
-    /// The latest time that the run has reached, before any rewind.
-    pub(crate) furthest: SimTime,
-    /// The end of the run.
-    pub end: SimTime,
-    /// The current time and the end, as the clock shows them.
-    now_label: String,
-    end_label: String,
-    /// Marks on the timeline.
-    pub(crate) marks: &'a [Mark],
-    /// The play state, such as `running` or `paused`.
-    pub state: Line<'static>,
-    /// The requested and the achieved speed.
-    pub speed: Line<'static>,
-}
-
-impl<'a> Header<'a> {
-    /// Reads the header's current content.
-    pub fn read(scene: &'a Scene<'a>) -> Self {
-        let scenario = scene.session.scenario();
-        Self {
-            theme: scene.theme(),
-            name: scene.session.shown_name(),
-            title: if scene.is_secret() || scene.session.shown_name() != scenario.name {
-                "rehearsal"
-            } else if scenario.title == scenario.name {
-                ""
-            } else {
-                &scenario.title
-            },
-            alarm: playbook::alarm(scene).or_else(|| alterations(scene)),
-            origin: origin(scene.session),
-            now: scene.now(),
-            furthest: scene.session.furthest(),
-            end: scene.session.end(),
-            now_label: clock(scene, scene.now()),
-            end_label: clock(scene, scene.session.end()),
-            marks: &scene.marks,
-            state: state(scene),
-            speed: speed(scene),
-        }
-    }
-}
 
 /// `variant 3`, or else `seed 41`.
 pub(crate) fn origin(session: &Session) -> String {
@@ -302,81 +243,94 @@ fn format_factor(factor: f64) -> String {
     }
 }
 
-impl Header<'_> {
-    pub(crate) fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let area = area.intersection(buffer.area);
-        let line = self.timeline_area(area);
-        let area = Rect {
-            x: area.x + 1.min(area.width),
-            width: area.width.saturating_sub(2),
-            ..area
-        };
-        let styles = self.theme.styles;
-        let is_crowded = self.alarm.is_some() || self.state.width() > STATE_CELLS_USUAL;
-        let is_wide = !is_crowded || area.width >= WIDE_CELLS_MIN;
-        let mut right = self.state.clone();
-        if self.speed.width() > 0 {
-            right.push_span(Span::raw("   "));
-            // The first two spans are the speed that was asked for.
-            let spans = if is_wide { usize::MAX } else { 2 };
-            right.extend(self.speed.iter().take(spans).cloned());
-        }
-        right.extend(is_wide.then(|| self.theme.dim(format!("   {}", self.origin))));
-        let right_width = (right.width() as u16).min(area.width);
-        let start = right_of(area, area.width - right_width);
-        text::put_line(buffer, start, 0, &right);
-        let left = Rect {
-            width: area.width.saturating_sub(right_width + 2),
-            ..area
-        };
-        let name = text::visible(self.name);
-        let after = text::put(buffer, left, (0, 0), &name, styles.text.subject);
-        let title_area = right_of(left, after + 2);
-        if let Some(mut alarm) = self.alarm.clone() {
-            while let [_, .., last] = &alarm.spans[..]
-                && alarm.width() - last.width().saturating_sub(ALARM_PART_CELLS_MIN)
-                    > title_area.width.into()
-            {
-                alarm.spans.pop();
-            }
-            text::put_line_cut(buffer, title_area, 0, &alarm, self.theme.glyphs.ellipsis);
-        } else if title_area.width >= TITLE_CELLS_MIN.min(text::width(self.title)) {
-            let title = text::visible(self.title);
-            let title = text::fit(&title, title_area.width, self.theme.glyphs.ellipsis);
-            text::put(buffer, title_area, (0, 0), &title, styles.text.plain);
-        }
-        self.draw_timeline(area, line, buffer);
+pub(crate) fn draw(scene: &Scene<'_>, header: Rect, buffer: &mut Buffer) {
+    let header = header.intersection(buffer.area);
+    let area = Rect {
+        x: header.x + 1.min(header.width),
+        width: header.width.saturating_sub(2),
+        ..header
+    };
+    let theme = scene.theme();
+    let alarm = playbook::alarm(scene).or_else(|| alterations(scene));
+    let mut right = state(scene);
+    let is_crowded = alarm.is_some() || right.width() > STATE_CELLS_USUAL;
+    let is_wide = !is_crowded || area.width >= WIDE_CELLS_MIN;
+    let speed = speed(scene);
+    if speed.width() > 0 {
+        right.push_span(Span::raw("   "));
+        // The first two spans are the speed that was asked for.
+        let spans = if is_wide { usize::MAX } else { 2 };
+        right.extend(speed.into_iter().take(spans));
     }
+    right.extend(is_wide.then(|| theme.dim(format!("   {}", origin(scene.session)))));
+    let right_width = (right.width() as u16).min(area.width);
+    let start = right_of(area, area.width - right_width);
+    text::put_line(buffer, start, 0, &right);
 
-    /// The timeline, between its two labels.
-    pub(crate) fn timeline_area(&self, header: Rect) -> Rect {
-        let beside = text::width(&self.end_label) + 2;
-        Rect {
-            x: header.x + beside.min(header.width),
-            y: header.y + 1,
-            width: header.width.saturating_sub(2 * beside),
-            height: 1,
+    let left = Rect {
+        width: area.width.saturating_sub(right_width + 2),
+        ..area
+    };
+    let name = text::visible(scene.session.shown_name());
+    let after = text::put(buffer, left, (0, 0), &name, theme.styles.text.subject);
+    let title_area = right_of(left, after + 2);
+    let title = title(scene);
+    if let Some(mut alarm) = alarm {
+        while let [_, .., last] = &alarm.spans[..]
+            && alarm.width() - last.width().saturating_sub(ALARM_PART_CELLS_MIN)
+                > title_area.width.into()
+        {
+            alarm.spans.pop();
         }
+        text::put_line_cut(buffer, title_area, 0, &alarm, theme.glyphs.ellipsis);
+    } else if title_area.width >= TITLE_CELLS_MIN.min(text::width(title)) {
+        let title = text::visible(title);
+        let title = text::fit(&title, title_area.width, theme.glyphs.ellipsis);
+        text::put(buffer, title_area, (0, 0), &title, theme.styles.text.plain);
     }
+    if area.height >= 2 {
+        draw_timeline(scene, area, timeline_area(scene, header), buffer);
+    }
+}
 
-    fn draw_timeline(&self, area: Rect, line: Rect, buffer: &mut Buffer) {
-        let styles = self.theme.styles;
-        if area.height < 2 {
-            return;
-        }
-        let now = format!("{:>width$}", self.now_label, width = self.end_label.len());
-        text::put(buffer, area, (0, 1), &now, styles.text.strong);
-        text::put_right(buffer, area, 1, &self.end_label, styles.text.dim);
-        let timeline = Timeline {
-            theme: self.theme,
-            window: TimeWindow {
-                from: SimTime::ZERO,
-                to: self.end,
-            },
-            now: self.now,
-            furthest: self.furthest,
-            marks: self.marks,
-        };
-        (&timeline).render(line, buffer);
+/// The scenario's title, or `rehearsal` while that would reveal the cause.
+fn title<'a>(scene: &Scene<'a>) -> &'a str {
+    let scenario = scene.session.scenario();
+    if scene.is_secret() || scene.session.shown_name() != scenario.name {
+        "rehearsal"
+    } else if scenario.title == scenario.name {
+        ""
+    } else {
+        &scenario.title
     }
+}
+
+/// The timeline, between its two labels.
+pub(crate) fn timeline_area(scene: &Scene<'_>, header: Rect) -> Rect {
+    let beside = text::width(&clock(scene, scene.session.end())) + 2;
+    Rect {
+        x: header.x + beside.min(header.width),
+        y: header.y + 1,
+        width: header.width.saturating_sub(2 * beside),
+        height: 1,
+    }
+}
+
+fn draw_timeline(scene: &Scene<'_>, area: Rect, line: Rect, buffer: &mut Buffer) {
+    let styles = scene.theme().styles;
+    let end = clock(scene, scene.session.end());
+    let now = format!("{:>1$}", clock(scene, scene.now()), end.len());
+    text::put(buffer, area, (0, 1), &now, styles.text.strong);
+    text::put_right(buffer, area, 1, &end, styles.text.dim);
+    let timeline = Timeline {
+        theme: scene.theme(),
+        window: TimeWindow {
+            from: SimTime::ZERO,
+            to: scene.session.end(),
+        },
+        now: scene.now(),
+        furthest: scene.session.furthest(),
+        marks: &scene.marks,
+    };
+    (&timeline).render(line, buffer);
 }

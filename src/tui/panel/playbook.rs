@@ -1,58 +1,42 @@
 //! The dashboard's playbook pane during a rehearsal: alerts, actions in progress, playbook steps
 //! and victory conditions.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
-use crate::tui::panel::{Panel, list};
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
-use crate::tui::state::listing::Listing;
 use crate::tui::state::pane::Pane;
-use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 
 /// With more alerting rules, the inactive ones are only counted.
 const ALERTS_LISTED_MAX: usize = 6;
 
-/// A checklist that scrolls: the playbook of a rehearsal, or a runbook.
-#[derive(Debug)]
-pub(crate) struct Playbook {
-    pub(super) lines: Vec<Line<'static>>,
-    pub(super) value: Line<'static>,
-    pub(super) first: usize,
-}
-
-impl Playbook {
-    /// Reads the pane's current content.
-    pub fn read(scene: &Scene<'_>, area: Rect) -> Self {
-        let mut lines = Vec::new();
-        let mut value = Line::default();
-        let rehearsal = scene.session.rehearsal();
-        if let Some(rehearsal) = rehearsal.filter(|_| scene.model.is_on_call()) {
-            // Omit the goals: the simulator measures them, and their names reveal the cause.
-            alerts(scene, rehearsal, area.width, &mut lines);
-            activity(scene, area.width, &mut lines);
-            steps(scene, rehearsal, area.width, &mut lines);
+/// Reads the pane's current content.
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> TextPane {
+    let mut lines = Vec::new();
+    let mut value = Line::default();
+    let rehearsal = scene.session.rehearsal();
+    if let Some(rehearsal) = rehearsal.filter(|_| scene.model.is_on_call()) {
+        // Omit the goals: the simulator measures them, and their names reveal the cause.
+        alerts(scene, rehearsal, area.width, &mut lines);
+        activity(scene, area.width, &mut lines);
+        steps(scene, rehearsal, area.width, &mut lines);
+        value = status_line(scene, rehearsal);
+    } else if let Some(rehearsal) = rehearsal {
+        activity(scene, area.width, &mut lines);
+        steps(scene, rehearsal, area.width, &mut lines);
+        alerts(scene, rehearsal, area.width, &mut lines);
+        if !rehearsal.playbook().victory.is_empty() {
+            goals(scene, rehearsal, area.width, &mut lines);
             value = status_line(scene, rehearsal);
-        } else if let Some(rehearsal) = rehearsal {
-            activity(scene, area.width, &mut lines);
-            steps(scene, rehearsal, area.width, &mut lines);
-            alerts(scene, rehearsal, area.width, &mut lines);
-            if !rehearsal.playbook().victory.is_empty() {
-                goals(scene, rehearsal, area.width, &mut lines);
-                value = status_line(scene, rehearsal);
-            }
-        }
-        Self {
-            lines,
-            value,
-            first: scene.model.panes[Pane::Expectations].scroll.into(),
         }
     }
+    let first = scene.model.panes[Pane::Expectations].scroll;
+    TextPane::scrolled(value, lines, first.into(), area).unfiltered()
 }
 
 /// The verdict, or else the time and the hints left.
@@ -260,23 +244,4 @@ pub(crate) fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
     ];
     spans.extend(parts.map(|it| Span::styled(it, styles.text.plain)));
     Some(Line::from(spans))
-}
-
-impl Panel for Playbook {
-    fn value(&self, _width: u16) -> Line<'static> {
-        self.value.clone()
-    }
-
-    fn listing(&self) -> Listing {
-        Listing::None
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.lines.len(), area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let first = self.first.min(self.extent(area).scroll_max().into());
-        text::put_lines(buffer, area, &self.lines[first..]);
-    }
 }

@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::rehearsal::Verdict;
 use crate::runbook::{Entry, Kind};
-use crate::tui::panel::playbook::Playbook;
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::checklist::{Checklist, PANE};
 use crate::tui::state::panes::RowKey;
@@ -17,7 +17,7 @@ const DEPTH_MAX: usize = 4;
 /// Cells of a line number and the space after it.
 const GUTTER: usize = 4;
 
-pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Playbook, Vec<RowKey>) {
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (TextPane, Vec<RowKey>) {
     let mut lines = Vec::new();
     let mut rows = Vec::new();
     let mut value = String::new();
@@ -45,12 +45,7 @@ pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (Playbook, Vec<RowKey>) {
     if scene.model.panes.is_focused(PANE) {
         first = scene.model.panes[PANE].scroll.into();
     }
-    let value = Span::styled(value, scene.theme().styles.text.dim).into();
-    let pane = Playbook {
-        lines,
-        value,
-        first,
-    };
+    let pane = TextPane::scrolled(scene.theme().dim(value), lines, first, area).unfiltered();
     (pane, rows)
 }
 

@@ -95,9 +95,9 @@ static VIEWS: &[Entry] = views! {
         => AsPanel(|scene, area| with_rows(cluster::Cluster::read(scene, area.height)));
 
     Warnings Activity "Activity", "Activity" if is_overview
-        => AsPanel(|scene, area| with_rows(activity::Activity::read(scene, area)));
+        => AsPanel(|scene, area| with_rows(activity::read(scene, area)));
     Warnings Standard "Warnings", "Warn" if always
-        => AsPanel(|scene, area| with_rows(warnings::Warnings::read(scene, area)));
+        => AsPanel(|scene, area| with_rows(warnings::read(scene, area)));
 
     Events Standard "Events", "Events" if always => EVENTS;
     Events UnfoldedEvents "Events, unfolded", "Events" if always => EVENTS;
@@ -107,7 +107,7 @@ static VIEWS: &[Entry] = views! {
     Expectations Producers "Producers", "Producers" if lists_producers => PRODUCERS;
     Expectations Standard "Playbook", "Play" if |it| it.session.rehearsal().is_some() => PLAYBOOK;
     Expectations Standard "Expectations", "Expect" if |it| it.session.rehearsal().is_none()
-        => AsPanel(|scene, _| without_rows(expectations::Expectations::read(scene)));
+        => AsPanel(|scene, area| without_rows(expectations::read(scene, area)));
     Expectations Producers "Producers", "Producers" if |it| !lists_producers(it) => PRODUCERS;
 
     Ledger Standard "Ledger", "Ledger" if always
@@ -170,12 +170,12 @@ const MARKERS: Reader = LanesIf(
     markers::timeline::lanes::read,
     |scene, area| without_rows(markers::timeline::Timeline::read(scene, area)),
 );
-const CONSUMERS: Reader = AsPanel(|scene, area| with_rows(consumers::Consumers::read(scene, area)));
-const EVENTS: Reader = AsPanel(|scene, area| with_rows(events::Events::read(scene, area)));
+const CONSUMERS: Reader = AsPanel(|scene, area| with_rows(consumers::read(scene, area)));
+const EVENTS: Reader = AsPanel(|scene, area| with_rows(events::read(scene, area)));
 const LOGS: Reader = AsPanel(|scene, area| without_rows(logs::LogsPane::read(scene, area)));
 const RUNBOOK: Reader = AsPanel(|scene, area| with_rows(runbook::read(scene, area)));
 const PRODUCERS: Reader = AsPanel(|scene, area| with_rows(producers::read(scene, area)));
-const PLAYBOOK: Reader = AsPanel(|scene, area| without_rows(playbook::Playbook::read(scene, area)));
+const PLAYBOOK: Reader = AsPanel(|scene, area| without_rows(playbook::read(scene, area)));
 
 fn read_buffer<'a>(scene: &'a Scene<'a>, area: Rect) -> Box<dyn fill::BufferPanel + 'a> {
     if scene.is_rdkafka() {

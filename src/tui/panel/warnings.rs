@@ -1,100 +1,62 @@
 //! The dashboard's warnings pane: the simulator's active and past warnings about the run, in full
 //! text.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::insight::diagnosis::warning::{History, Standing, Warning};
 use crate::text::number;
-use crate::tui::panel::{Panel, events, list};
+use crate::tui::panel::events;
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// The content of the warnings pane.
-#[derive(Debug)]
-pub struct Warnings<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
-    /// The number of active warnings.
-    pub(crate) active: usize,
-    /// The number of cleared warnings.
-    pub(crate) past: usize,
-    is_hidden: bool,
-    /// The visible lines.
-    lines: Vec<Line<'static>>,
-    /// The number of lines that were wrapped.
-    length: usize,
-}
-
-impl<'a> Warnings<'a> {
-    pub(crate) fn read(scene: &'a Scene<'a>, area: Rect) -> (Self, Vec<RowKey>) {
-        let theme = scene.theme();
-        if scene.is_secret() {
-            return (Self::hidden(scene, area), Vec::new());
-        }
-        let warnings = scene.session.insight().warnings();
-        let all = warnings.all();
-        let (active, past): (Vec<_>, Vec<_>) = (0..all.len())
-            .filter(|&it| scene.shows(Pane::Warnings, || all[it].text.clone()))
-            .partition(|&it| all[it].standing == Standing::Active);
-        let first = scene.model.panes[Pane::Warnings].scroll;
-        // Wrapping is costly, and only the focused pane needs to know its length.
-        let needed = if scene.model.panes.is_focused(Pane::Warnings) {
-            usize::MAX
+pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (TextPane, Vec<RowKey>) {
+    let theme = scene.theme();
+    if scene.is_secret() {
+        // The warnings would reveal the cause.
+        let lines = text::wrap("hidden until the debrief", area.width);
+        let lines = text::styled(lines, theme.styles.text.dim);
+        return (TextPane::page(theme.dim("hidden"), lines, 1), Vec::new());
+    }
+    let warnings = scene.session.insight().warnings();
+    let all = warnings.all();
+    let (active, past): (Vec<_>, Vec<_>) = (0..all.len())
+        .filter(|&it| scene.shows(Pane::Warnings, || all[it].text.clone()))
+        .partition(|&it| all[it].standing == Standing::Active);
+    let first = scene.model.panes[Pane::Warnings].scroll;
+    // Wrapping is costly, and only the focused pane needs to know its length.
+    let needed = if scene.model.panes.is_focused(Pane::Warnings) {
+        usize::MAX
+    } else {
+        usize::from(first) + usize::from(area.height)
+    };
+    let mut lines = Vec::new();
+    let mut keys = Vec::new();
+    for &index in active.iter().chain(past.iter().rev()) {
+        let wrap = if all[index].standing == Standing::Active {
+            active_lines
         } else {
-            usize::from(first) + usize::from(area.height)
+            past_lines
         };
-        let mut lines = Vec::new();
-        let mut keys = Vec::new();
-        for &index in active.iter().chain(past.iter().rev()) {
-            let wrap = if all[index].standing == Standing::Active {
-                active_lines
-            } else {
-                past_lines
-            };
-            lines.extend(wrap(theme, &all[index], area.width));
-            keys.resize(lines.len(), RowKey::Warning(index));
-            if lines.len() >= needed {
-                break;
-            }
-        }
-        if all.is_empty() {
-            let text = "no warnings";
-            lines.push(Line::from(Span::styled(text, theme.styles.text.dim)));
-        }
-        let length = lines.len();
-        let first = usize::from(first).min(length.saturating_sub(area.height.into()));
-        let pane = Self {
-            theme,
-            active: active.len(),
-            past: past.len(),
-            is_hidden: false,
-            lines: page(theme, lines, &keys, first, area),
-            length,
-        };
-        (pane, keys)
-    }
-}
-
-impl<'a> Warnings<'a> {
-    /// The pane in a blind rehearsal, where the warnings would reveal the cause.
-    fn hidden(scene: &'a Scene<'a>, area: Rect) -> Self {
-        let theme = scene.theme();
-        let text = "hidden until the debrief";
-        Self {
-            theme,
-            active: 0,
-            past: 0,
-            is_hidden: true,
-            lines: text::styled(text::wrap(text, area.width), theme.styles.text.dim),
-            length: 1,
+        lines.extend(wrap(theme, &all[index], area.width));
+        keys.resize(lines.len(), RowKey::Warning(index));
+        if lines.len() >= needed {
+            break;
         }
     }
+    if all.is_empty() {
+        let text = "no warnings";
+        lines.push(Line::from(Span::styled(text, theme.styles.text.dim)));
+    }
+    let length = lines.len();
+    let first = usize::from(first).min(length.saturating_sub(area.height.into()));
+    let value = counts(theme, active.len(), past.len());
+    let pane = TextPane::page(value, page(theme, lines, &keys, first, area), length);
+    (pane, keys)
 }
 
 /// The lines that `area` shows from `first` on. An entry that continues below ends in an ellipsis.
@@ -160,22 +122,5 @@ pub(super) fn counts(theme: &Theme, active: usize, past: usize) -> Line<'static>
         (0, _) => theme.dim(format!("{past} past")).into(),
         (_, 0) => now.into(),
         _ => Line::from(vec![now, theme.dim(format!(", {past} past"))]),
-    }
-}
-
-impl Panel for Warnings<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        if self.is_hidden {
-            return self.theme.dim("hidden").into();
-        }
-        counts(self.theme, self.active, self.past)
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.length, area.height)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        text::put_lines(buffer, area, &self.lines);
     }
 }

@@ -18,8 +18,7 @@ use crate::sim::time::SimTime;
 use crate::tui::layout::{self, Slot};
 use crate::tui::panel::difference::Difference;
 use crate::tui::panel::footer::Footer;
-use crate::tui::panel::header::Header;
-use crate::tui::panel::{self, caption};
+use crate::tui::panel::{self, caption, header};
 use crate::tui::render::plan::Plan;
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
@@ -51,7 +50,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     let other = scene.other();
     let plan = Plan::of(area, scene);
     let dashboard = &plan.dashboard;
-    Header::read(scene).draw(dashboard.header, buffer);
+    header::draw(scene, dashboard.header, buffer);
     let focused = if scene.model.is_at_console() {
         Some(plan.console)
     } else {
