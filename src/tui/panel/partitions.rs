@@ -19,8 +19,10 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
+use crate::insight::observation::metrics::sampler::traffic::Rates;
+use crate::insight::observation::names;
 use crate::insight::observation::placing::placers;
-use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
@@ -35,67 +37,43 @@ use bars::BarTable;
 use columns::Field;
 pub(super) use scale::rate_top;
 
-const SORT_KEYS: [SortKey<Row>; 6] = [
-    ("records/s", |row| row.records.unwrap_or(0.0)),
-    ("bytes/s", |row| row.bytes.unwrap_or(0.0)),
-    ("queued", |row| row.queued_bytes as f64),
-    ("lag", |row| row.lag.unwrap_or(0) as f64),
-    ("out of sync", |row| {
-        row.replicas.saturating_sub(row.isr) as f64
-    }),
-    ("leader", |row| {
-        row.broker
-            .map_or(f64::INFINITY, |broker| f64::from(broker.0))
-    }),
-];
+fn sort_keys<'a>() -> [SortKey<Row<'a>>; 6] {
+    [
+        ("records/s", |row| row.rates.map_or(0.0, |it| it.records)),
+        ("bytes/s", |row| row.rates.map_or(0.0, |it| it.bytes)),
+        ("queued", |row| row.view.queued_bytes as f64),
+        ("lag", |row| row.lag.unwrap_or(0) as f64),
+        ("out of sync", |row| {
+            row.view.replicas.len().saturating_sub(row.view.isr.len()) as f64
+        }),
+        ("leader", |row| {
+            row.view.leader.map_or(f64::INFINITY, |it| f64::from(it.0))
+        }),
+    ]
+}
 
 /// One partition's row.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Row {
-    /// The partition's name, such as `events-3`.
-    pub name: String,
-    /// The leader.
-    pub broker: Option<BrokerIndex>,
-    /// The leader's node id.
-    pub leader: Option<String>,
-    /// The number of in-sync replicas.
-    pub isr: usize,
-    /// The number of replicas.
-    pub replicas: usize,
-    /// Its topic.
-    pub topic: TopicIndex,
-    /// Records appended per second, if sampled.
-    pub records: Option<f64>,
-    /// Bytes appended per second, if sampled.
-    pub bytes: Option<f64>,
-    /// Batches in all accumulators.
-    pub(crate) queued_batches: u32,
-    /// Bytes in those batches.
-    pub queued_bytes: u64,
-    /// Records appended so far.
-    pub(crate) records_total: u64,
-    /// Next offset to be written.
-    pub(crate) end_offset: u64,
-    /// First offset that consumers may not read yet.
-    pub high_watermark: u64,
+struct Row<'a> {
+    view: &'a PartitionView,
+    /// `None` if they are not sampled.
+    rates: Option<Rates>,
     /// The largest lag of any consumer group, in records; `None` if no group reads it.
-    pub lag: Option<u64>,
-    /// Records per second over the chart window, one value per cell; empty if there is no room to
-    /// show it.
-    pub(crate) history: Vec<Option<f64>>,
+    lag: Option<u64>,
+}
+
+impl Row<'_> {
+    /// The partition's name, such as `events-3`.
+    fn name(&self, scene: &Scene<'_>) -> String {
+        names::partition(scene.config(), self.view.index)
+    }
 }
 
 /// The content of the per-partition load pane.
 #[derive(Debug)]
 pub struct Partitions<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
-    /// The partitions in order. In a fleet, only visible rows have a name and a leader id.
-    pub rows: Vec<Row>,
-    /// The note of the worst visible partition, with its name.
-    pub cause: Option<String>,
+    theme: &'a Theme,
     /// The spread of the most skewed topic, once it has enough records to judge.
-    pub(crate) spread: Option<Spread>,
+    spread: Option<Spread>,
     /// The topic and the time that `spread` covers, as a phrase.
     scope: String,
     /// Whether that topic has a hot partition.
@@ -110,7 +88,20 @@ pub struct Partitions<'a> {
 
 impl Panel for Partitions<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let mut value = self.title_value();
+        let styles = self.theme.styles;
+        let Some(spread) = self.spread else {
+            return Line::default();
+        };
+        let style = if self.is_hot {
+            styles.tone.warn
+        } else {
+            styles.frame.value
+        };
+        let mut value = Line::from(vec![
+            self.theme.dim("max/mean "),
+            Span::styled(number::ratio(spread.max_over_mean), style),
+            self.theme.dim(format!(" {}", self.scope)),
+        ]);
         if usize::from(width) < value.width() {
             value.spans.truncate(2);
         }
@@ -118,7 +109,7 @@ impl Panel for Partitions<'_> {
     }
 
     fn listing(&self) -> Listing {
-        Listing::table(&SORT_KEYS)
+        Listing::table(&sort_keys())
     }
 
     fn height(&self, area: Rect) -> u16 {
@@ -154,24 +145,6 @@ impl Panel for Partitions<'_> {
 }
 
 impl Partitions<'_> {
-    /// The value in the pane's title.
-    pub fn title_value(&self) -> Line<'static> {
-        let styles = self.theme.styles;
-        let Some(spread) = self.spread else {
-            return Line::default();
-        };
-        let style = if self.is_hot {
-            styles.tone.warn
-        } else {
-            styles.frame.value
-        };
-        Line::from(vec![
-            self.theme.dim("max/mean "),
-            Span::styled(number::ratio(spread.max_over_mean), style),
-            self.theme.dim(format!(" {}", self.scope)),
-        ])
-    }
-
     /// The rows that fit into `height` lines, after the heading and the lines below.
     pub(crate) fn visible(&self, height: u16) -> u16 {
         height.saturating_sub(1 + self.footer.len() as u16)

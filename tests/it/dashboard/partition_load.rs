@@ -47,7 +47,7 @@ fn bars(stage: &Stage) -> (String, String) {
     let mut buffer = Buffer::empty(area);
     pane.draw(area, &mut buffer);
     (
-        pane.title_value().to_string(),
+        pane.value(area.width).to_string(),
         kdrill::tui::style::text::of_buffer(&buffer),
     )
 }

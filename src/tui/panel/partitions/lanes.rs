@@ -8,7 +8,7 @@ use ratatui::text::{Line, Span};
 use super::bars::{BarRow, Fill};
 use super::read::{load, rates};
 use super::segments::{Division, Segments};
-use super::{SORT_KEYS, notes, scale};
+use super::{notes, scale, sort_keys};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::measurement::accounts::Health;
 use crate::insight::measurement::history::{Impact, Periods, is_available};
@@ -157,7 +157,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         values: reader.values(),
         keys,
         page: page as u16,
-        listing: Some(Listing::table(&SORT_KEYS)),
+        listing: Some(Listing::table(&sort_keys())),
         ..Lanes::default()
     }
 }

@@ -9,7 +9,7 @@ use super::notes::{Note, Tone};
 use super::segments::Segments;
 use super::severity::{self, Lags};
 use super::table::{self, Visible};
-use super::{BarTable, Partitions, Row, SORT_KEYS, scale, topic_rate};
+use super::{BarTable, Partitions, Row, scale, sort_keys, topic_rate};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::measurement::skew::load::TopicLoad;
 use crate::insight::observation::metrics::reading::of_topic;
@@ -50,9 +50,15 @@ impl<'a> Partitions<'a> {
         let views = scene.topic().map_or(&*all, |topic| of_topic(&all, topic));
         let lags = Lags::read(scene);
         let loads = loads(scene, views);
-        let mut pane = Self::without_table(scene, views, &lags, &loads);
+        let rows = views.iter().map(|view| Row {
+            view,
+            rates: rates(scene, view),
+            lag: lags.of(view),
+        });
+        let rows: Vec<_> = rows.collect();
+        let mut pane = Self::without_table(scene, views, &loads);
         let mut order = match role {
-            Role::Main => scene.arranged(PANE, &pane.rows, &SORT_KEYS, |row| row.name.clone()),
+            Role::Main => scene.arranged(PANE, &rows, &sort_keys(), |row| row.name(scene)),
             Role::Secondary => (0..views.len()).collect(),
         };
         pane.listed = order.len();
@@ -80,16 +86,13 @@ impl<'a> Partitions<'a> {
             }
             let indices = &order[first..order.len().min(first + usize::from(height))];
             if built.is_empty() || !built.starts_with(indices) {
-                let loads = &loads;
-                pane.fill(
-                    scene,
-                    &Visible {
-                        views,
-                        indices,
-                        loads,
-                    },
-                    area,
-                );
+                let visible = Visible {
+                    views,
+                    rows: &rows,
+                    indices,
+                    loads: &loads,
+                };
+                pane.fill(scene, &visible, area);
                 built = indices.to_vec();
             }
             pane.table.rows.truncate(indices.len());
@@ -106,12 +109,7 @@ impl<'a> Partitions<'a> {
         (pane, keys.collect())
     }
 
-    fn without_table(
-        scene: &'a Scene<'a>,
-        views: &[PartitionView],
-        lags: &Lags,
-        loads: &[TopicLoad],
-    ) -> Self {
+    fn without_table(scene: &'a Scene<'a>, views: &[PartitionView], loads: &[TopicLoad]) -> Self {
         // A ratio needs traffic, or a hot partition whose note gives the period.
         let is_busy = |load: &&TopicLoad| {
             scale::shows_totals(scene)
@@ -125,8 +123,6 @@ impl<'a> Partitions<'a> {
         });
         Self {
             theme: scene.theme(),
-            rows: read_rows(scene, views, lags),
-            cause: None,
             spread: least_even.map(|load| load.spread),
             scope: least_even
                 .map(|load| scope(scene, views, load))
@@ -140,11 +136,8 @@ impl<'a> Partitions<'a> {
 
     /// Builds the table and the footer for the visible rows.
     fn fill(&mut self, scene: &'a Scene<'a>, visible: &Visible<'_>, area: Rect) {
-        for &index in visible.indices {
-            label(scene, &mut self.rows[index], &visible.views[index]);
-        }
         let mut segments = Segments::new(scene);
-        self.table = table::build(scene, &mut self.rows, visible, &mut segments, area.width);
+        self.table = table::build(scene, visible, &mut segments, area.width);
         let rows = visible.indices.iter().zip(&self.table.rows);
         let notes = rows.filter_map(|(&index, row)| Some((index, row.note.as_ref()?)));
         let flagged = notes.filter(|(_, note)| note.tone > Tone::Remark || !self.table.has_notes);
@@ -156,14 +149,14 @@ impl<'a> Partitions<'a> {
             .rev()
             .max_by_key(|(index, note)| (note.tone, fullest(*index)));
         let note_cells = self.table.note_cells(area.width);
-        let named = worst.map(|(index, note)| note.clone().named(&self.rows[index].name));
         let cut = worst.filter(|(_, note)| note_cells < text::width(&note.text));
         let state = State {
             rank: cut.map_or(0, |(_, note)| 1 + note.tone as u8),
             kind: cut.map(|(index, _)| index),
-            value: cut.and_then(|(index, note)| note.shortened(&self.rows[index].name, area.width)),
+            value: cut.and_then(|(index, note)| {
+                note.shortened(&visible.rows[index].name(scene), area.width)
+            }),
         };
-        self.cause = named.map(|it| it.text);
 
         let line = |note: Note| Line::from(Span::styled(note.text.clone(), note.style(self.theme)));
         let mut footer = Vec::from_iter(scene.hold(Part::Footer, state).map(line));
@@ -235,11 +228,6 @@ pub(super) fn load(scene: &Scene<'_>, topic: TopicIndex) -> Option<TopicLoad> {
     session.insight().topic_load(session.simulation(), topic)
 }
 
-fn label(scene: &Scene<'_>, row: &mut Row, view: &PartitionView) {
-    row.name = names::partition(scene.config(), view.index);
-    row.leader = view.leader.map(|it| names::broker(scene.config(), it));
-}
-
 /// A partition's records and bytes in the last second. Every view and chart of the pane that shows
 /// a current rate reads it here.
 pub(super) fn rates(scene: &Scene<'_>, view: &PartitionView) -> Option<Rates> {
@@ -257,33 +245,4 @@ pub(super) fn rates(scene: &Scene<'_>, view: &PartitionView) -> Option<Rates> {
         bytes: sampled(PartitionMetric::BytesInRate).unwrap_or(records * size),
         is_offline: view.leader.is_none(),
     })
-}
-
-fn read_rows(scene: &Scene<'_>, views: &[PartitionView], lags: &Lags) -> Vec<Row> {
-    let has_names = !scene.is_fleet() || scene.filter(PANE).is_some();
-    let row = |view: &PartitionView| {
-        let rates = rates(scene, view);
-        let mut row = Row {
-            name: String::new(),
-            topic: view.topic,
-            broker: view.leader,
-            leader: None,
-            isr: view.isr.len(),
-            replicas: view.replicas.len(),
-            records: rates.map(|it| it.records),
-            bytes: rates.map(|it| it.bytes),
-            queued_batches: view.queued_batches,
-            queued_bytes: view.queued_bytes,
-            records_total: view.records_in,
-            end_offset: view.log_end_offset,
-            high_watermark: view.high_watermark,
-            lag: lags.of(view),
-            history: Vec::new(),
-        };
-        if has_names {
-            label(scene, &mut row, view);
-        }
-        row
-    };
-    views.iter().map(row).collect()
 }

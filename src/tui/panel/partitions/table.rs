@@ -10,6 +10,7 @@ use super::{Row, has_markers, scale, sorted_field};
 use crate::insight::measurement::skew::load::{Hot, TopicLoad};
 use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::{Metric, PartitionMetric};
+use crate::insight::observation::names;
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
@@ -35,8 +36,16 @@ const NOTES_WIDTH_MIN: u16 = 76;
 pub(super) struct Visible<'a> {
     /// The partitions of all rows.
     pub(super) views: &'a [PartitionView],
+    pub(super) rows: &'a [Row<'a>],
+    /// The visible ones.
     pub(super) indices: &'a [usize],
     pub(super) loads: &'a [TopicLoad],
+}
+
+impl Visible<'_> {
+    fn shown(&self) -> impl Iterator<Item = &Row<'_>> {
+        self.indices.iter().map(|&index| &self.rows[index])
+    }
 }
 
 /// A topic that has visible rows.
@@ -58,45 +67,37 @@ struct Format {
     bytes_top: f64,
 }
 
-/// Builds the table, and reads the history of the visible rows if it is shown.
 pub(super) fn build<'a>(
     scene: &'a Scene<'a>,
-    rows: &mut [Row],
     visible: &Visible<'_>,
     segments: &mut Segments<'a>,
     width: u16,
 ) -> BarTable {
     let shows_totals = scale::shows_totals(scene);
-    let value = move |row: &Row| match row.records {
-        _ if shows_totals => row.records_total as f64,
-        rate => rate.unwrap_or(0.0),
+    let value = move |row: &Row<'_>| match row.rates {
+        _ if shows_totals => row.view.records_in as f64,
+        rates => rates.map_or(0.0, |it| it.records),
     };
     segments.shows_totals = shows_totals;
-    let mut topics = topics(scene, rows, visible, segments, &value);
+    let mut topics = topics(scene, visible, segments, &value);
     let has_notes = scene.compares_topics() && NOTES_WIDTH_MIN <= width;
     let (fields, columns) = columns(scene, has_notes, width);
-    if fields.contains(&Field::History) {
-        for &index in visible.indices {
-            rows[index].history = history(scene, &visible.views[index]);
-        }
-    }
 
-    let largest = rows.iter().map(value).fold(0.0, f64::max);
+    let largest = visible.rows.iter().map(value).fold(0.0, f64::max);
     let top = scale::top(scene, |it| it.partition, largest);
-    let format = Format::of(scene, rows, visible, (columns[0].cells, top));
+    let format = Format::of(scene, visible, (columns[0].cells, top));
     let theme = scene.theme();
-    let bar_row = |&index: &usize| {
-        let row = &rows[index];
-        let view = &visible.views[index];
+    let bar_row = |row: &Row<'_>| {
+        let view = row.view;
         let topic = topics
             .iter_mut()
-            .find(|it| it.partitions[0].topic == row.topic)?;
+            .find(|it| it.partitions[0].topic == view.topic)?;
         let note = notes::of(scene, view, topic.hot);
         let mut remark = || topic.remark.take().filter(|_| has_notes);
         let note = note.or_else(|| Some(Note::new(theme, Tone::Remark, &remark()?, None)));
         let cells = fields.iter().zip(&columns);
         Some(BarRow {
-            cells: cells.map(|it| format.cell(scene, it, row, view)).collect(),
+            cells: cells.map(|it| format.cell(scene, it, row)).collect(),
             value: value(row),
             segments: segments.of(&topic.division, view, value(row) / topic.total),
             mean: topic.mean(),
@@ -105,14 +106,14 @@ pub(super) fn build<'a>(
             note,
         })
     };
-    let bar_rows = visible.indices.iter().filter_map(bar_row).collect();
+    let bar_rows = visible.shown().filter_map(bar_row).collect();
     let table = BarTable {
         columns,
         rows: bar_rows,
         top,
         has_notes,
         heading: if shows_totals { "so far" } else { "" },
-        has_markers: has_markers(scene, visible.indices.iter().map(|&it| &visible.views[it])),
+        has_markers: has_markers(scene, visible.shown().map(|row| row.view)),
         mean_label: match &topics[..] {
             [topic] if shows_totals => topic.mean().map(|_| "mean".to_owned()),
             [topic] => topic.mean().map(|it| format!("mean {}", number::rate(it))),
@@ -124,21 +125,21 @@ pub(super) fn build<'a>(
 
 fn topics<'a, 'v>(
     scene: &'a Scene<'a>,
-    rows: &[Row],
     visible: &Visible<'v>,
     segments: &mut Segments<'a>,
-    value: &dyn Fn(&Row) -> f64,
+    value: &dyn Fn(&Row<'_>) -> f64,
 ) -> Vec<Topic<'v>> {
     let mut shown = Vec::new();
-    for &index in visible.indices {
-        if !shown.contains(&rows[index].topic) {
-            shown.push(rows[index].topic);
+    for row in visible.shown() {
+        if !shown.contains(&row.view.topic) {
+            shown.push(row.view.topic);
         }
     }
     let differences = notes::differences(scene, &shown);
     let topic = |(&topic, difference): (_, Option<String>)| {
         let partitions = of_topic(visible.views, topic);
-        let rows = &rows[rows.partition_point(|it| it.topic < topic)..][..partitions.len()];
+        let first = visible.views.partition_point(|it| it.topic < topic);
+        let rows = &visible.rows[first..][..partitions.len()];
         let load = visible
             .loads
             .iter()
@@ -222,14 +223,9 @@ fn topic_and_number(name: &str) -> (&str, &str) {
 }
 
 impl Format {
-    fn of(
-        scene: &Scene<'_>,
-        rows: &[Row],
-        visible: &Visible<'_>,
-        (name_cells, top): (u16, f64),
-    ) -> Self {
-        let shown = || visible.indices.iter().map(|&index| &rows[index]);
-        let names = || shown().map(|row| topic_and_number(&row.name));
+    fn of(scene: &Scene<'_>, visible: &Visible<'_>, (name_cells, top): (u16, f64)) -> Self {
+        let names: Vec<_> = visible.shown().map(|row| row.name(scene)).collect();
+        let names = || names.iter().map(|name| topic_and_number(name));
         let numbers = text::widest(names().map(|(_, number)| number));
         let topics = names().map(|(topic, _)| topic);
         let cells = name_cells.saturating_sub(numbers + 1);
@@ -254,44 +250,47 @@ impl Format {
         &self,
         scene: &Scene<'_>,
         (field, column): (&Field, &Column),
-        row: &Row,
-        view: &PartitionView,
+        row: &Row<'_>,
     ) -> Span<'static> {
         let theme = scene.theme();
-        let styles = scene.theme().styles;
+        let styles = theme.styles;
+        let view = row.view;
+        let bytes = row.rates.map(|it| it.bytes);
         let value = |value: Option<f64>, show| {
             value.map_or_else(|| no_value(theme), |it| cell(theme, it, show, false))
         };
         match field {
-            Field::Partition => theme.plain(self.name(&row.name, column.cells)),
-            Field::Leader => row.leader.as_ref().map_or_else(
+            Field::Partition => theme.plain(self.name(&row.name(scene), column.cells)),
+            Field::Leader => view.leader.map_or_else(
                 || Span::styled("none", styles.tone.bad),
-                |id| theme.plain(id),
+                |it| theme.plain(names::broker(scene.config(), it)),
             ),
-            Field::Isr if row.isr < row.replicas => {
-                Span::styled(format!("{}/{}", row.isr, row.replicas), styles.tone.warn)
+            Field::Isr => {
+                let text = format!("{}/{}", view.isr.len(), view.replicas.len());
+                if view.isr.len() < view.replicas.len() {
+                    Span::styled(text, styles.tone.warn)
+                } else {
+                    theme.dim(text)
+                }
             }
-            Field::Isr => theme.dim(format!("{}/{}", row.isr, row.replicas)),
-            Field::EndOffset => theme.dim(number::count(row.end_offset)),
-            Field::HighWatermark => theme.dim(number::count(row.high_watermark)),
+            Field::EndOffset => theme.dim(number::count(view.log_end_offset)),
+            Field::HighWatermark => theme.dim(number::count(view.high_watermark)),
             Field::Queued => {
-                let known = Some(row.queued_bytes as f64).filter(|_| !scene.session.is_live());
+                let known = Some(view.queued_bytes as f64).filter(|_| !scene.session.is_live());
                 value(known, number::bytes_f64)
             }
             Field::Lag => value(row.lag.map(|lag| lag as f64), number::short),
             Field::History => {
-                let values = row.history.iter().map(|it| it.unwrap_or(0.0));
+                let values = history(scene, view).into_iter().map(|it| it.unwrap_or(0.0));
                 Span::styled(bars::levels(theme, values, self.top), styles.buffer.ready)
             }
             Field::RecordSize => value(record_size(std::slice::from_ref(view)), number::bytes_f64),
-            Field::Bytes => value(row.bytes, number::bytes_f64),
-            Field::BytesBar => bars::gauge(
-                theme,
-                row.bytes.unwrap_or(0.0) / self.bytes_top,
-                column.cells,
-            ),
-            Field::Rate => value(row.records, number::short),
-            Field::Records => value(Some(row.records_total as f64), number::short),
+            Field::Bytes => value(bytes, number::bytes_f64),
+            Field::BytesBar => {
+                bars::gauge(theme, bytes.unwrap_or(0.0) / self.bytes_top, column.cells)
+            }
+            Field::Rate => value(row.rates.map(|it| it.records), number::short),
+            Field::Records => value(Some(view.records_in as f64), number::short),
             Field::Topic | Field::InSync | Field::Offline | Field::Skew | Field::Profile => {
                 no_value(theme)
             }
