@@ -10,7 +10,6 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use crate::insight::diagnosis::why::notes::{self, Note, Replicas};
-use crate::insight::observation::metrics::latency::{Percentiles, Stage};
 use crate::insight::observation::names;
 use crate::sim::fact::BrokerState;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -25,38 +24,18 @@ use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use brokers::{SORT_KEYS, broker_order, read_broker, usage};
-use links::{Refusal, links_down, producer_order, read_link, refusals};
-
-pub(crate) use brokers::BrokerRow;
-pub(crate) use links::LinkCell;
-
-/// The active controller.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Control {
-    /// A dedicated node that is not a broker.
-    Apart,
-    /// The broker with this id.
-    By(String),
-    /// None, until the next election.
-    Vacant,
-}
+use brokers::{BrokerRow, SORT_KEYS, broker_order, read_broker, usage};
+use links::{LinkCell, Refusal, links_down, producer_order, read_link, refusals};
 
 /// The content of the cluster pane.
 #[derive(Debug)]
-pub struct Cluster<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
+pub(super) struct Cluster<'a> {
+    scene: &'a Scene<'a>,
+    theme: &'a Theme,
     /// Brokers in order.
-    pub brokers: Vec<BrokerRow>,
+    brokers: Vec<BrokerRow>,
     /// Each producer's name, and its link to each broker.
-    pub producers: Vec<(String, Vec<LinkCell>)>,
-    /// Latencies of the chosen producer's batches by stage, once there are any.
-    pub(crate) latencies: Vec<(Stage, Percentiles)>,
-    /// Bytes that producers sent to brokers in other racks; `None` unless both sides have racks.
-    pub(crate) cross_rack_bytes: Option<u64>,
-    /// The active controller.
-    pub control: Control,
+    producers: Vec<(String, Vec<LinkCell>)>,
     /// The indexes of the shown brokers, in display order.
     broker_indices: Vec<usize>,
     /// The share in use of each broker's disk and heap, where the scenario gives them a size.
@@ -67,16 +46,11 @@ pub struct Cluster<'a> {
     refusals: Vec<Vec<(BrokerIndex, Refusal)>>,
     /// The notes below the rows. They do not scroll.
     notes: Vec<Note>,
-    /// Says whose batches the latency table counts.
-    latencies_scope: String,
-    is_fleet: bool,
-    links_down: usize,
-    first: u16,
 }
 
 impl<'a> Cluster<'a> {
     /// The pane for `height` lines. In a fleet, producers that are out of view are left blank.
-    pub(crate) fn read(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
+    pub(super) fn read(scene: &'a Scene<'a>, height: u16) -> (Self, Vec<RowKey>) {
         let config = scene.config();
         let height = height.saturating_sub(1);
         let indices = config.broker_indices();
@@ -105,8 +79,8 @@ impl<'a> Cluster<'a> {
         let read_refusals = |(&index, (_, cells)): (&usize, &(String, Vec<LinkCell>))| {
             refusals(scene, ProducerIndex(index as u16), cells)
         };
-        let first = scene.model.panes[Pane::Cluster].scroll;
         let pane = Self {
+            scene,
             theme: scene.theme(),
             broker_indices,
             brokers,
@@ -114,14 +88,7 @@ impl<'a> Cluster<'a> {
             replicas,
             refusals: order.iter().zip(&producers).map(read_refusals).collect(),
             notes,
-            latencies_scope: latencies::scope(scene),
-            is_fleet: scene.is_fleet(),
-            links_down: links_down(scene, &producers),
             producers,
-            latencies: latencies::read(scene),
-            cross_rack_bytes: cross_rack_bytes(scene),
-            control: control(scene),
-            first,
         };
         (pane, keys)
     }
@@ -152,7 +119,7 @@ impl<'a> Cluster<'a> {
                 .collect()
         };
         // A fleet's rows are read for one line per note.
-        let share = if self.is_fleet { 0 } else { height / 3 };
+        let share = if self.scene.is_fleet() { 0 } else { height / 3 };
         let wrapped = lines(width);
         if wrapped.len() <= height.saturating_sub(self.row_lines()).max(share) {
             (width, wrapped)
@@ -207,20 +174,23 @@ pub(super) fn note_lines(theme: &Theme, note: &Note, width: u16) -> Vec<Line<'st
     text::marked(mark, &note.text, theme.styles.text.plain, width)
 }
 
-fn control(scene: &Scene<'_>) -> Control {
+/// The active controller, unless the controllers are dedicated nodes.
+fn controller(scene: &Scene<'_>) -> Option<Span<'static>> {
     let config = scene.config();
     if config.controllers.is_empty() {
-        return Control::Apart;
+        return None;
     }
+    let theme = scene.theme();
     let simulation = scene.session.simulation();
     let controls =
         |&broker: &BrokerIndex| simulation.broker(broker).role == BrokerRole::ActiveController;
-    let active = config.controllers.iter().copied().find(controls);
-    active.map_or(Control::Vacant, |broker| {
-        Control::By(names::broker(config, broker))
+    Some(match config.controllers.iter().copied().find(controls) {
+        Some(broker) => theme.dim(format!(", controller {}", names::broker(config, broker))),
+        None => Span::styled(", no controller", theme.styles.tone.bad),
     })
 }
 
+/// Bytes that producers sent to brokers in other racks; `None` unless both sides have racks.
 fn cross_rack_bytes(scene: &Scene<'_>) -> Option<u64> {
     let config = scene.config();
     let are_known = config.brokers.iter().any(|broker| broker.rack.is_some())
@@ -240,7 +210,7 @@ impl Panel for Cluster<'_> {
             .iter()
             .filter(|broker| broker.state == BrokerState::Running)
             .count();
-        let cut = self.links_down;
+        let cut = links_down(self.scene, &self.producers);
         let all = self.brokers.len();
         let style = if running < all {
             styles.tone.bad
@@ -256,14 +226,8 @@ impl Panel for Cluster<'_> {
             };
             spans.push(Span::styled(text, styles.tone.bad));
         }
-        match &self.control {
-            Control::Apart => {}
-            Control::By(id) => {
-                spans.push(Span::styled(format!(", controller {id}"), styles.text.dim));
-            }
-            Control::Vacant => spans.push(Span::styled(", no controller", styles.tone.bad)),
-        }
-        if let Some(bytes) = self.cross_rack_bytes {
+        spans.extend(controller(self.scene));
+        if let Some(bytes) = cross_rack_bytes(self.scene) {
             let text = format!(", {} cross-rack", number::bytes(bytes));
             spans.push(Span::styled(text, styles.text.dim));
         }
@@ -287,8 +251,8 @@ impl Panel for Cluster<'_> {
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let ([rows, notes, latencies], lines) = self.arrange(area);
-        let scroll_max = self.extent_above(&lines, area).scroll_max();
-        let first = usize::from(self.first.min(scroll_max));
+        let extent = self.extent_above(&lines, area);
+        let first = usize::from(self.scene.model.panes.scroll_of(Pane::Cluster, extent));
         let row = self.draw_brokers(first, rows, buffer);
         self.draw_links(
             first.saturating_sub(self.broker_indices.len()),
@@ -299,7 +263,7 @@ impl Panel for Cluster<'_> {
             text::put_line_cut(buffer, notes, row, line, self.theme.glyphs.ellipsis);
         }
         if latencies.height > 2 {
-            self.draw_latencies(latencies, buffer);
+            latencies::draw(self.scene, latencies, buffer);
         }
     }
 }

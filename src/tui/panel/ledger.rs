@@ -11,8 +11,6 @@ use ratatui::text::{Line, Span};
 
 use crate::insight::observation::ledger::{Account, DuplicateCause};
 use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
-use crate::insight::observation::names;
-use crate::sim::ids::ProducerIndex;
 use crate::text::number;
 use crate::tui::layout::{LEDGER_LINES, below};
 use crate::tui::panel::{Panel, list};
@@ -22,69 +20,49 @@ use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use by_producer::Application;
+use by_producer::Producer;
 
 /// The content of the ledger pane.
 #[derive(Debug)]
-pub struct Ledger<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
+pub(super) struct Ledger<'a> {
+    theme: &'a Theme,
     /// The account of all producers.
-    pub(crate) total: Account,
+    total: Account,
     /// Records that the applications wanted to send, and have not.
     unsent: u64,
-    /// Accounts by producer, if the pane is expanded or has the height to compare them.
-    pub producers: Vec<(String, Account)>,
-    /// In the order of `producers`.
-    applications: Vec<Application>,
+    /// Empty unless the pane is expanded or has the height to compare them.
+    producers: Vec<Producer<'a>>,
     is_expanded: bool,
     /// The indexes of the shown producers, in display order.
     producer_indices: Vec<usize>,
     first: u16,
-    /// The name of the producer that stands for real clients.
-    real: Option<&'a str>,
+    has_real_clients: bool,
 }
 
-const SORT_KEYS: [SortKey<(String, Account)>; 6] = [
-    ("sent", |(_, of)| of.sent as f64),
-    ("pending", |(_, of)| of.under_way as f64),
-    ("failed", |(_, of)| of.tally.failed() as f64),
-    ("refused", |(_, of)| of.tally.refused as f64),
-    ("lost acked", |(_, of)| of.tally.acknowledged_lost as f64),
-    ("duplicated", |(_, of)| of.tally.duplicated as f64),
-];
+fn sort_keys<'a>() -> [SortKey<Producer<'a>>; 6] {
+    [
+        ("sent", |it| it.account.sent as f64),
+        ("pending", |it| it.account.under_way as f64),
+        ("failed", |it| it.account.tally.failed() as f64),
+        ("refused", |it| it.account.tally.refused as f64),
+        ("lost acked", |it| it.account.tally.acknowledged_lost as f64),
+        ("duplicated", |it| it.account.tally.duplicated as f64),
+    ]
+}
 
 impl<'a> Ledger<'a> {
     pub(super) fn read(scene: &'a Scene<'a>, height: u16) -> Self {
-        let insight = scene.session.insight();
         let simulation = scene.session.simulation();
-        let account_of = |producer: ProducerIndex| {
-            let sent = simulation.producer_totals(producer).records_sent;
-            insight.ledger().account_of(producer, sent)
-        };
         let count = simulation.exact_producers().count();
         let is_compared = (2..=COMPARED_MAX).contains(&count) && count < height.into();
-        let producers: Vec<_> = if scene.is_expanded() || is_compared {
-            simulation
-                .exact_producers()
-                .map(|producer| {
-                    (
-                        names::producer(scene.config(), producer).to_owned(),
-                        account_of(producer),
-                    )
-                })
-                .collect()
-        } else {
-            Vec::new()
-        };
-        let listed = simulation.exact_producers().take(producers.len());
-        let applications = listed
-            .map(|it| Application::read(scene, it, count <= COMPARED_MAX))
+        let producers: Vec<_> = simulation
+            .exact_producers()
+            .take_while(|_| scene.is_expanded() || is_compared)
+            .map(|it| Producer::read(scene, it, count <= COMPARED_MAX))
             .collect();
-        let mut producer_indices =
-            scene.arranged(Pane::Ledger, &producers, &SORT_KEYS, |(name, _)| {
-                name.clone()
-            });
+        let mut producer_indices = scene.arranged(Pane::Ledger, &producers, &sort_keys(), |it| {
+            it.name.to_owned()
+        });
         scene.worst_first(
             Pane::Ledger,
             &mut producer_indices,
@@ -94,7 +72,7 @@ impl<'a> Ledger<'a> {
                 height
             },
             |index| {
-                let tally = &producers[index].1.tally;
+                let tally = &producers[index].account.tally;
                 [
                     tally.acknowledged_lost,
                     tally.failed() + tally.refused,
@@ -103,20 +81,15 @@ impl<'a> Ledger<'a> {
                 .map(u64::checked_ilog10)
             },
         );
-        let first = scene.model.panes[Pane::Ledger].scroll;
-        let total = insight.account(simulation);
         Self {
             theme: scene.theme(),
-            total,
+            total: scene.session.insight().account(simulation),
             unsent: simulation.all_records_unsent().total(),
             producers,
-            applications,
             is_expanded: scene.is_expanded(),
             producer_indices,
-            first,
-            real: simulation
-                .external_producer()
-                .map(|it| names::producer(scene.config(), it)),
+            first: scene.model.panes[Pane::Ledger].scroll,
+            has_real_clients: simulation.external_producer().is_some(),
         }
     }
 
@@ -194,7 +167,7 @@ impl Panel for Ledger<'_> {
 
     fn listing(&self) -> Listing {
         if self.is_expanded && !self.producers.is_empty() {
-            Listing::table(&SORT_KEYS)
+            Listing::table(&sort_keys())
         } else {
             Listing::None
         }

@@ -42,7 +42,7 @@ pub(super) const SORT_KEYS: [SortKey<BrokerRow>; 4] = [
 
 /// One broker.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct BrokerRow {
+pub(super) struct BrokerRow {
     /// Kafka's node id.
     pub id: String,
     /// The broker's rack, if it has one.

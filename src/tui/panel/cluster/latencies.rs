@@ -6,7 +6,6 @@ use ratatui::layout::Rect;
 use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
-use super::Cluster;
 use crate::insight::observation::metrics::latency::{PRODUCERS_MAX, Percentiles, Stage};
 use crate::insight::observation::names;
 use crate::text::number;
@@ -16,8 +15,15 @@ use crate::tui::widget::table::{Column, Table};
 
 /// The width of the table.
 pub(super) const CELLS: u16 = 49;
+const COLUMNS: [Column; 5] = [
+    Column::words("latency", 13),
+    Column::numbers("p50", 8),
+    Column::numbers("p95", 8),
+    Column::numbers("p99", 8),
+    Column::numbers("max", 8),
+];
 
-pub(super) fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
+fn read(scene: &Scene<'_>) -> Vec<(Stage, Percentiles)> {
     let latency = scene.session.insight().latency();
     let of = |stage: Stage| {
         if stage == Stage::Total {
@@ -58,7 +64,7 @@ fn by_record(scene: &Scene<'_>) -> Option<Percentiles> {
 }
 
 /// A stalled batch is in none of the stages, and an old one never leaves them.
-pub(super) fn scope(scene: &Scene<'_>) -> String {
+fn scope(scene: &Scene<'_>) -> String {
     let Some(producer) = scene.producer() else {
         return String::new();
     };
@@ -70,51 +76,31 @@ pub(super) fn scope(scene: &Scene<'_>) -> String {
     }
 }
 
-impl Cluster<'_> {
-    /// Draws as many stages as fit into `area`.
-    pub(super) fn draw_latencies(&self, area: Rect, buffer: &mut Buffer) {
-        const COLUMNS: [Column; 5] = [
-            Column::words("latency", 13),
-            Column::numbers("p50", 8),
-            Column::numbers("p95", 8),
-            Column::numbers("p99", 8),
-            Column::numbers("max", 8),
-        ];
-        let styles = self.theme.styles;
-        // The total and the scope stay where not all stages fit.
-        let stages = usize::from(area.height - 3);
-        let rows: Vec<Vec<Span<'_>>> = self
-            .latencies
-            .iter()
-            .enumerate()
-            .filter(|(index, (stage, _))| *index < stages || *stage == Stage::Total)
-            .map(|(_, (stage, latency))| {
-                let (name, style) = match stage {
-                    Stage::Total => ("all records", styles.text.strong),
-                    _ => (stage.name(), styles.text.plain),
-                };
-                let cells = [latency.p50, latency.p95, latency.p99, latency.max]
-                    .map(|it| Span::styled(number::span(it), style));
-                [Span::styled(name, styles.text.dim)]
-                    .into_iter()
-                    .chain(cells)
-                    .collect()
-            })
-            .collect();
-        if !rows.is_empty() {
-            Table::new(self.theme, &COLUMNS, &rows).render(area, buffer);
-            let scope = text::fit(
-                &self.latencies_scope,
-                area.width,
-                self.theme.glyphs.ellipsis,
-            );
-            text::put(
-                buffer,
-                area,
-                (0, rows.len() as u16 + 1),
-                &scope,
-                styles.text.dim,
-            );
-        }
+/// Draws as many stages as fit into `area`.
+pub(super) fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
+    let theme = scene.theme();
+    let styles = theme.styles;
+    // The total and the scope stay where not all stages fit.
+    let stages = usize::from(area.height - 3);
+    let rows: Vec<Vec<Span<'_>>> = read(scene)
+        .iter()
+        .enumerate()
+        .filter(|(index, (stage, _))| *index < stages || *stage == Stage::Total)
+        .map(|(_, (stage, latency))| {
+            let (name, style) = match stage {
+                Stage::Total => ("all records", styles.text.strong),
+                _ => (stage.name(), styles.text.plain),
+            };
+            let cells = [latency.p50, latency.p95, latency.p99, latency.max]
+                .map(|it| Span::styled(number::span(it), style));
+            [theme.dim(name)].into_iter().chain(cells).collect()
+        })
+        .collect();
+    if !rows.is_empty() {
+        Table::new(theme, &COLUMNS, &rows).render(area, buffer);
+        let scope = scope(scene);
+        let scope = text::fit(&scope, area.width, theme.glyphs.ellipsis);
+        let below = (0, rows.len() as u16 + 1);
+        text::put(buffer, area, below, &scope, styles.text.dim);
     }
 }

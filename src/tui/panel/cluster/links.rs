@@ -38,7 +38,7 @@ pub(super) enum Refusal {
 
 /// One producer's link and connection to one broker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LinkCell {
+pub(super) struct LinkCell {
     /// The state of the network link.
     pub link: LinkState,
     /// The connection on it, if there is one.

@@ -9,6 +9,7 @@ use ratatui::widgets::Widget;
 use super::Ledger;
 use crate::compact::Sort;
 use crate::insight::observation::ledger::Account;
+use crate::insight::observation::names;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
@@ -18,25 +19,29 @@ use crate::tui::widget::table::{Column, Table};
 
 const NAME_CELLS_MAX: u16 = 24;
 
-/// What a producer's account does not have.
+/// One row of the table.
 #[derive(Debug)]
-pub(super) struct Application {
+pub(super) struct Producer<'a> {
+    pub(super) name: &'a str,
+    pub(super) account: Account,
+    /// Whether it stands for real clients.
+    is_real: bool,
     unsent: u64,
     clients: u64,
     p99: Option<SimSpan>,
 }
 
-impl Application {
+impl<'a> Producer<'a> {
     /// The latency is costly to read, and is left out unless `has_latency`.
-    pub(super) fn read(scene: &Scene<'_>, producer: ProducerIndex, has_latency: bool) -> Self {
+    pub(super) fn read(scene: &Scene<'a>, producer: ProducerIndex, has_latency: bool) -> Self {
         let simulation = scene.session.simulation();
-        let latency = has_latency.then(|| {
-            scene
-                .session
-                .insight()
-                .record_latency(simulation, [producer])
-        });
+        let insight = scene.session.insight();
+        let sent = simulation.producer_totals(producer).records_sent;
+        let latency = has_latency.then(|| insight.record_latency(simulation, [producer]));
         Self {
+            name: names::producer(scene.config(), producer),
+            account: insight.ledger().account_of(producer, sent),
+            is_real: simulation.external_producer() == Some(producer),
             unsent: simulation.records_unsent(producer).total(),
             clients: simulation.clients_created(producer),
             p99: latency.and_then(|it| it.quantile(0.99)),
@@ -53,26 +58,28 @@ enum Kind {
     Traffic,
 }
 
-type Count = (&'static str, Kind, fn(&Account, &Application) -> u64);
+type Count = (&'static str, Kind, fn(&Producer<'_>) -> u64);
 
 const COUNTS: [Count; 11] = [
-    ("acked but lost", Kind::Harm, |of, _| {
-        of.tally.acknowledged_lost
+    ("acked but lost", Kind::Harm, |it| {
+        it.account.tally.acknowledged_lost
     }),
-    ("abandoned", Kind::ClientHarm, |of, _| of.tally.abandoned()),
-    ("duplicated", Kind::Harm, |of, _| of.tally.duplicated),
-    ("reordered", Kind::Harm, |of, _| of.tally.reordered),
-    ("failed", Kind::ClientHarm, |of, _| of.tally.failed()),
-    ("refused", Kind::ClientHarm, |of, _| of.tally.refused),
-    ("unsent", Kind::ClientHarm, |_, of| of.unsent),
-    ("failed but written", Kind::ClientHarm, |of, _| {
-        of.tally.failed_present
+    ("abandoned", Kind::ClientHarm, |it| {
+        it.account.tally.abandoned()
     }),
-    ("sent", Kind::Traffic, |of, _| of.sent),
-    ("acknowledged", Kind::Traffic, |of, _| {
-        of.tally.acknowledged()
+    ("duplicated", Kind::Harm, |it| it.account.tally.duplicated),
+    ("reordered", Kind::Harm, |it| it.account.tally.reordered),
+    ("failed", Kind::ClientHarm, |it| it.account.tally.failed()),
+    ("refused", Kind::ClientHarm, |it| it.account.tally.refused),
+    ("unsent", Kind::ClientHarm, |it| it.unsent),
+    ("failed but written", Kind::ClientHarm, |it| {
+        it.account.tally.failed_present
     }),
-    ("pending", Kind::Traffic, |of, _| of.under_way),
+    ("sent", Kind::Traffic, |it| it.account.sent),
+    ("acknowledged", Kind::Traffic, |it| {
+        it.account.tally.acknowledged()
+    }),
+    ("pending", Kind::Traffic, |it| it.account.under_way),
 ];
 
 /// A column's position among the others.
@@ -96,36 +103,36 @@ impl Ledger<'_> {
         let theme = self.theme;
         let styles = self.theme.styles;
         let visible = self.producer_indices.iter().skip(first.into());
-        let visible: Vec<usize> = visible.take(area.height.into()).copied().collect();
-        let cells = |cell: &dyn Fn(usize) -> Span<'static>| -> Vec<_> {
-            visible.iter().map(|&index| cell(index)).collect()
+        let visible = visible.take(area.height.into());
+        let cells = |cell: &dyn Fn(&Producer<'_>) -> Span<'static>| -> Vec<_> {
+            visible
+                .clone()
+                .map(|&it| cell(&self.producers[it]))
+                .collect()
         };
         let mut columns = Vec::new();
-        if self.applications.iter().any(|of| of.clients > 2) {
-            let clients =
-                |index: usize| theme.plain(number::count(self.applications[index].clients));
+        if self.producers.iter().any(|it| it.clients > 2) {
+            let clients = |it: &Producer<'_>| theme.plain(number::count(it.clients));
             columns.push((Rank::Traffic, "clients created", cells(&clients)));
         }
-        for (heading, kind, read) in COUNTS {
-            let value = |index: usize| read(&self.producers[index].1, &self.applications[index]);
+        for (heading, kind, value) in COUNTS {
             let (rank, style) = match kind {
                 Kind::Traffic => (Rank::Traffic, styles.text.plain),
-                _ if (0..self.producers.len()).all(|index| value(index) == 0) => {
+                _ if self.producers.iter().all(|it| value(it) == 0) => {
                     (Rank::Zeros, styles.text.dim)
                 }
                 Kind::Harm => (Rank::Harm, styles.tone.bad),
                 Kind::ClientHarm => (Rank::Harm, styles.tone.warn),
             };
-            let count = |index: usize| {
-                let is_real = self.real == Some(&self.producers[index].0);
-                self.client_count_span(value(index), style, is_real && kind == Kind::ClientHarm)
+            let count = |it: &Producer<'_>| {
+                self.client_count_span(value(it), style, it.is_real && kind == Kind::ClientHarm)
             };
             if rank != Rank::Zeros || self.is_expanded {
                 columns.push((rank, heading, cells(&count)));
             }
         }
-        if self.applications.iter().any(|of| of.p99.is_some()) {
-            let latency = |index: usize| match self.applications[index].p99 {
+        if self.producers.iter().any(|it| it.p99.is_some()) {
+            let latency = |it: &Producer<'_>| match it.p99 {
                 Some(p99) => theme.plain(number::seconds(p99.as_seconds())),
                 None => theme.dim(theme.glyphs.none),
             };
@@ -138,7 +145,7 @@ impl Ledger<'_> {
         }
         columns.stable_sort_by_key(|&(rank, ..)| rank);
 
-        let names = cells(&|index| theme.plain(text::visible(&self.producers[index].0)));
+        let names = cells(&|it| theme.plain(text::visible(it.name)));
         let width = |heading, spans: &[Span<'_>]| {
             text::widest(spans.iter().map(|span| &*span.content)).max(text::width(heading))
         };

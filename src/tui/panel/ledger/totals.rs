@@ -107,7 +107,7 @@ impl Ledger<'_> {
                 glyph,
                 style: tone.warn,
             },
-            value: self.client_count_span(value, tone.warn, self.real.is_some()),
+            value: self.client_count_span(value, tone.warn, self.has_real_clients),
             rank: if value > 0 { Rank::Harm } else { of_zero },
         };
         let mut acknowledged = traffic(
