@@ -12,6 +12,7 @@ use serde::{Serialize, Serializer};
 use crate::insight::Insight;
 use crate::insight::diagnosis::why::Chain;
 use crate::sim::Simulation;
+use crate::sim::time::SimSpan;
 
 use super::attempt::Attempt;
 use super::clock::Clock;
@@ -106,6 +107,9 @@ pub struct Debrief {
     pub records: Records,
     /// The error budget, if the scenario has an objective.
     pub budget: Option<Budget>,
+    /// The latency that the objective allows.
+    #[serde(skip)]
+    objective: Option<SimSpan>,
     /// Bad records that the error budget does not count.
     pub(crate) unavoidable: u64,
     /// Added by `report`, which lays the summary out.
@@ -222,6 +226,7 @@ impl Debrief {
             goals: incident::goals(rehearsal),
             records,
             budget,
+            objective: playbook.objective.map(|it| it.within),
             unavoidable: playbook.unavoidable,
             summary: None,
             faults: run.faults,

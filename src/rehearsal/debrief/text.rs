@@ -3,6 +3,7 @@
 
 use super::page::{Page, Role};
 use super::{Debrief, chain_lines, verdict_text};
+use crate::command::units::show_duration;
 use crate::compact::Sort;
 use crate::rehearsal::handover::{Row, Standing, code};
 use crate::rehearsal::playbook::Twist;
@@ -223,10 +224,13 @@ fn comparison(debrief: &Debrief, page: &mut Page) {
     page.heading("Comparison");
     page.table(&rows);
     page.paragraph("Recovery counts from the page, and records up to each run's result.");
-    page.push(
-        Role::Text,
-        "Late counts only the records that were acknowledged.",
-    );
+    let late = match debrief.objective.map(show_duration) {
+        Some(within) => format!(
+            "Unlike the summary, Late counts only records acknowledged after over {within}."
+        ),
+        None => "Late is always 0, because the scenario has no objective.".to_owned(),
+    };
+    page.push(Role::Text, late);
     for other in debrief
         .comparison
         .iter()

@@ -316,3 +316,22 @@ fn a_debrief_has_rounded_numbers_no_percentile_and_no_tick_for_a_wrong_cause() {
     let raw = regex::Regex::new(r"\.\d{3}s|\|\d{4}|\d{4} (records|allowed)").unwrap();
     assert_eq!(raw.find(&debrief), None, "{debrief}");
 }
+
+#[test]
+fn the_comparison_says_which_records_it_counts_as_late() {
+    let sandbox = Sandbox::empty();
+    sandbox.write("script.txt", "at page+1s give-up");
+    for (objective, note) in [
+        ("", "the scenario has no objective"),
+        (
+            "objective = { share = '99%', within = '30s' }",
+            "only records acknowledged after over 30s",
+        ),
+    ] {
+        let text = NIGHT.replace("[rehearsal]", &format!("[rehearsal]\n{objective}"));
+        sandbox.write("night.toml", text);
+        sandbox
+            .run("rehearse night.toml --script script.txt", 1)
+            .has(note);
+    }
+}
