@@ -4,6 +4,7 @@
 use std::hint::black_box;
 
 use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
+use kdrill::command::screen::preset::Preset;
 use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
@@ -11,7 +12,6 @@ use kdrill::tui::Run;
 use kdrill::tui::state::front_end::Origin;
 use kdrill::tui::state::pace::Speed;
 use kdrill::tui::state::panes::Detail;
-use kdrill::tui::state::preset::Preset;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};
 use ratatui::buffer::Buffer;

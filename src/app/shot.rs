@@ -16,6 +16,9 @@ use super::options::monitor::MonitorOptions;
 use super::options::screen::AppearanceOptions;
 use super::placement::ClusterOptions;
 use super::{options, refuse, unwritten};
+use crate::command::screen::named::NamedPane;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::command::units::{QuantityError, duration};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, check_extension, open_output, protect_inputs};
@@ -27,9 +30,7 @@ use crate::tui::Run;
 use crate::tui::state::front_end::Origin;
 use crate::tui::state::msg::parts::{FrontEndMsg, PanesMsg};
 use crate::tui::state::pace::Speed;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::settings::Settings;
-use crate::tui::state::view::{View, named};
 
 /// Save a dashboard screenshot as SVG, PNG, ANSI or text.
 #[derive(Args)]
@@ -97,8 +98,12 @@ fn pane() -> impl TypedValueParser<Value = (Pane, Option<View>)> {
         PossibleValue::new("keys").help("The partitions that each key was written to"),
         PossibleValue::new("logs").help("Logs of all processes"),
     ];
-    PossibleValuesParser::new(panes.chain(views))
-        .try_map(|name| named::resolve(&name).ok_or("unknown pane"))
+    PossibleValuesParser::new(panes.chain(views)).try_map(|name| match NamedPane::find(&name) {
+        Some(named) => Ok((named.pane, named.view)),
+        // A scenario cannot name this view.
+        None if name == "logs" => Ok((Pane::Events, Some(View::Logs))),
+        None => Err("unknown pane"),
+    })
 }
 
 impl ShotArgs {

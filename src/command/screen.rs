@@ -1,4 +1,10 @@
-//! Arguments of the prompt commands that navigate a run: the branch of a fork, and a time to seek.
+//! What commands, options and scenarios can name on the dashboard: panes and their views, presets,
+//! the branch of a fork, and a time to seek.
+
+pub(crate) mod named;
+pub mod pane;
+pub mod preset;
+pub mod view;
 
 use crate::sim::time::{SimSpan, SimTime};
 

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use crate::command::screen::named::NamedPane;
 use crate::insight::Insight;
 use crate::sim::config::Config;
 use crate::sim::fact::event_batch::EventBatch;
@@ -21,7 +22,7 @@ pub struct Caption {
     /// The text, on one line.
     pub say: String,
     /// The dashboard pane that the caption is about.
-    pub focus: Option<String>,
+    pub focus: Option<NamedPane>,
     /// Whether it marks the scenario's key moment.
     pub is_key: bool,
     /// Whether a lesson wrote it, so that it describes only the unchanged run.

@@ -19,7 +19,7 @@ pub(crate) mod overview;
 
 use ratatui::layout::Rect;
 
-use crate::tui::state::pane::Pane;
+use crate::command::screen::pane::Pane;
 
 /// The minimum terminal width of the dashboard.
 pub(crate) const WIDTH_MIN: u16 = 80;

@@ -12,6 +12,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
 use crate::insight::measurement::history::History;
 use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::metrics::{Metric, PartitionMetric, TopicMetric};
@@ -29,7 +30,6 @@ use crate::tui::layout::{Slot, overview};
 use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::Model;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::Detail;
 use crate::tui::state::seek::{self, Told};
 use crate::tui::state::what_if::Relation;

@@ -8,9 +8,9 @@ use clap::Args;
 
 use super::speed;
 use crate::app::refuse;
+use crate::command::screen::preset::Preset;
 use crate::os::{Exit, home};
 use crate::report::summary::Style;
-use crate::tui::state::preset::Preset;
 use crate::tui::state::settings::{Settings, Switch, file};
 use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
 

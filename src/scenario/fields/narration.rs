@@ -1,21 +1,26 @@
 //! Scenario file schema of `[view]` (initial dashboard layout) and `[[narration]]` (captions).
 
+use strum::VariantNames;
+
 use super::rehearsal::CONDITION;
 use super::{DURATION, Kind, TableSpec, default, optional, required};
-use crate::scenario::view::{PANES, PRESETS};
+use crate::command::screen::named::NamedPane;
+use crate::command::screen::preset::Preset;
+
+const PANE: Kind = Kind::Word(NamedPane::NAMES);
 
 pub(super) static VIEW: TableSpec = TableSpec {
     name: "[view]",
     help: "How the dashboard opens. Command-line options take precedence",
     fields: &[
-        optional("preset", Kind::Word(PRESETS), "pane layout"),
+        optional("preset", Kind::Word(Preset::VARIANTS), "pane layout"),
         optional(
             "panes",
             Kind::List(&Kind::Text),
             "instead of a preset: up to four rows of one or two values of `focus`, such as \
              [\"log\", \"warnings ledger\"]",
         ),
-        optional("focus", Kind::Word(PANES), "selected pane"),
+        optional("focus", PANE, "selected pane"),
         optional(
             "producer",
             Kind::Name,
@@ -56,7 +61,7 @@ pub(super) static NARRATION: TableSpec = TableSpec {
             "0s",
             "time from the trigger to the caption",
         ),
-        optional("focus", Kind::Word(PANES), "pane to select"),
+        optional("focus", PANE, "pane to select"),
         default(
             "key",
             Kind::Flag,

@@ -3,6 +3,7 @@
 //! Neither affects the run, so an entry that `extends` or `--set` has invalidated is dropped
 //! instead of failing the load.
 
+use crate::command::screen::named::NamedPane;
 use crate::insight::observation::metrics::pattern;
 use crate::rehearsal::narration::{Caption, Trigger};
 use crate::rehearsal::playbook::Playbook;
@@ -11,7 +12,7 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::sources::Location;
 use crate::scenario::tree::Span;
-use crate::scenario::view::{CHARTED_MAX, PANES, ROW_PANES_MAX, ROWS_MAX, View, pane_digit};
+use crate::scenario::view::{CHARTED_MAX, ROW_PANES_MAX, ROWS_MAX, View};
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
 use crate::text::strings::nearest;
@@ -121,8 +122,8 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
             Some(name.to_owned())
         })
     };
-    let preset = value("preset", None);
-    let focus = value("focus", None);
+    let preset = value("preset", None).and_then(|it| it.parse().ok());
+    let focus = value("focus", None).and_then(|it| NamedPane::find(&it));
     let producer = value("producer", Some(&producers));
     let topic = value("topic", Some(&topics));
     // A preset or chart from a later file or from `--set` replaces the inherited panes.
@@ -148,11 +149,11 @@ fn view(world: &mut World<'_>, fields: &Fields<'_>, filter: &Filter, config: &Co
     }
 }
 
-fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<String>> {
+fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<NamedPane>> {
     let span = fields.span_of("panes");
     let texts = fields.texts("panes");
-    let words = |row: &&str| row.split_whitespace().map(str::to_owned).collect();
-    let rows: Vec<Vec<String>> = texts.iter().map(words).collect();
+    let rows = texts.iter().map(|row| row.split_whitespace().collect());
+    let rows: Vec<Vec<&str>> = rows.collect();
     if rows.len() > ROWS_MAX {
         world.problem(too_many("rows of panes", ROWS_MAX, span));
     }
@@ -162,21 +163,25 @@ fn panes(world: &mut World<'_>, fields: &Fields<'_>) -> Vec<Vec<String>> {
     {
         world.problem(Problem::new("a row needs one or two panes").at(span, ""));
     }
-    let mut digits = Vec::new();
-    for name in rows.iter().flatten() {
-        match pane_digit(name) {
-            None => {
-                let problem = Problem::unknown(format!("pane `{name}`")).at(span, "");
-                world.problem(problem.maybe(nearest(name, PANES.iter().copied())));
-            }
-            Some(digit) if digits.contains(&digit) => {
-                let problem = Problem::new(format!("`{name}` shows pane {digit} a second time"));
-                world.problem(problem.at(span, "choose one of its views"));
-            }
-            Some(digit) => digits.push(digit),
+    let mut shown = Vec::new();
+    let mut find = |&name: &&str| {
+        let Some(named) = NamedPane::find(name) else {
+            let problem = Problem::unknown(format!("pane `{name}`")).at(span, "");
+            world.problem(problem.maybe(nearest(name, NamedPane::NAMES.iter().copied())));
+            return None;
+        };
+        if shown.contains(&named.pane) {
+            let digit = named.pane.digit();
+            let problem = Problem::new(format!("`{name}` shows pane {digit} a second time"));
+            world.problem(problem.at(span, "choose one of its views"));
         }
-    }
-    rows
+        shown.push(named.pane);
+        Some(named)
+    };
+    let rows = rows
+        .iter()
+        .map(|row| row.iter().filter_map(&mut find).collect());
+    rows.collect()
 }
 
 fn chart(world: &mut World<'_>, fields: &Fields<'_>, config: &Config) -> Vec<String> {
@@ -227,7 +232,7 @@ fn caption(
     }
     Some(Caption {
         say: words.join(" "),
-        focus: fields.text("focus").map(str::to_owned),
+        focus: fields.text("focus").and_then(NamedPane::find),
         is_key: fields.flag("key"),
         is_of_lesson: world.ancestry.is_of_lesson(fields.span_of("say").source),
         trigger,

@@ -260,7 +260,7 @@ mod tests {
             load(name).inspect(|_| std::fs::remove_file(&path).unwrap())
         });
         assert!(!path.exists());
-        assert_eq!(run.session.view().focus.as_deref(), Some("ledger"));
+        assert_eq!(run.session.view().focus.map(|it| it.name), Some("ledger"));
         assert_eq!(run.session.scenario().config.seed, 77);
     }
 }

@@ -15,6 +15,7 @@ use ratatui::layout::Rect;
 use tokio::time::Instant;
 
 use crate::command::prompt::table::{Line, PlainCommand, RUNBOOK_USAGE, RunbookCommand};
+use crate::command::screen::pane::Pane;
 use crate::compact::SortedSet;
 use crate::scenario::secrets::redact_override;
 use crate::secrets::Syntax;
@@ -32,7 +33,6 @@ use crate::tui::state::model::Layer;
 use crate::tui::state::msg::parts::{DialogMsg, FrontEndMsg};
 use crate::tui::state::msg::{Effect, Msg};
 use crate::tui::state::pace::{Motion, Speed};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::settings::{meant, words};
 use crate::tui::state::sheet::Sheet;

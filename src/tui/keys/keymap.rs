@@ -3,6 +3,7 @@
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
+use crate::command::screen::preset::Preset;
 use crate::session::live::TIME_IS_REAL;
 use crate::tui::keys::bindings::{BINDINGS, Binding, When};
 use crate::tui::keys::key::Key;
@@ -14,7 +15,6 @@ use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::panes::Detail;
 use crate::tui::state::playback::{Life, TimeSource};
-use crate::tui::state::preset::Preset;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::sheet::Sheet;
 

@@ -7,7 +7,7 @@
 use ratatui::layout::Rect;
 
 use super::{Slot, below, one, right_of, rows};
-use crate::tui::state::pane::Pane;
+use crate::command::screen::pane::Pane;
 use crate::tui::widget::frame::inside;
 
 /// From this width on, the other panes have a column on the right.

@@ -6,10 +6,10 @@ use ratatui::layout::Rect;
 use super::lanes::{Content, MAIN_PERCENT, WIDTH_WIDE};
 use super::overview::Usage;
 use super::{Slot, below, columns, one, rows};
-use crate::tui::state::pane::Pane::{
+use crate::command::screen::pane::Pane::{
     self, Cluster, Events, Expectations, Fill, Markers, Partitions, Wait,
 };
-use crate::tui::state::preset::Preset;
+use crate::command::screen::preset::Preset;
 
 /// A row's weight in the height, and its pane.
 type Row = (u16, &'static [Pane]);

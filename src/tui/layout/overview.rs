@@ -7,8 +7,8 @@ use ratatui::layout::Rect;
 
 use super::lanes::{Content, MAIN_PERCENT, WIDTH_WIDE};
 use super::{LATENCY_LINES, LEDGER_LINES, Slot, Wants, columns, one, rows};
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
-use crate::tui::state::pane::Pane;
 use Pane::{Cluster, Events, Expectations, Fill, Ledger, Markers, Partitions, Wait, Warnings};
 
 /// Below this width, the activity needs more lines.

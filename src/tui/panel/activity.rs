@@ -8,6 +8,7 @@ use ratatui::text::Line;
 use super::events::{self, Item};
 use super::text_pane::TextPane;
 use super::warnings;
+use crate::command::screen::pane::Pane;
 use crate::compact::SortedMap;
 use crate::insight::diagnosis::statement::Statement;
 use crate::insight::diagnosis::warning::Standing;
@@ -17,7 +18,6 @@ use crate::insight::observation::events::message::sentence;
 use crate::sim::fact::Fact;
 use crate::sim::time::SimSpan;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 

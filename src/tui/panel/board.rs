@@ -16,13 +16,13 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::{Panel, highlight, list};
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::overview::board::{Board, BoardMetric, Table};
 use crate::rehearsal::clock::Clock;
 use crate::text::number;
 use crate::tui::layout::{below, right_of};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, Order};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;

@@ -5,9 +5,9 @@ use pulldown_cmark::Event;
 use ratatui::style::{Modifier, Style};
 use ratatui::text::Line;
 
+use crate::command::screen::pane::Pane;
 use crate::tui::panel::fidelity::{FIDELITY, Level, PaneName, Row, Table};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 
 /// The simplifications of the log view, which pane 4 offers beside either of its other contents.

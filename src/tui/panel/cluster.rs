@@ -9,6 +9,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::insight::diagnosis::why::notes::{self, Note, Replicas};
 use crate::insight::observation::names;
 use crate::sim::fact::BrokerState;
@@ -19,7 +20,6 @@ use crate::tui::layout::{LATENCY_LINES, below, right_of};
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;

@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 
 use super::cluster::note_lines;
 use super::partitions::severity::{LAG_MIN, is_lag_outlier};
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::diagnosis::why::notes;
 use crate::insight::observation::events::message::count;
@@ -19,7 +20,6 @@ use crate::sim::view::{ConsumerView, GroupState, GroupView, LoopState, MemberSta
 use crate::text::number;
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::steady::Part;
 use crate::tui::style::text;

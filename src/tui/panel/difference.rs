@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
 use crate::experiment::effects::{self, Aim, MeasuredChange};
 use crate::insight::comparison::{Change, brief_changes};
 use crate::insight::observation::metrics::{Metric, OwnMetric};
@@ -18,7 +19,6 @@ use crate::sim::view::ProducerTotals;
 use crate::text::number;
 use crate::tui::panel::before_after::ROWS_MAX;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 

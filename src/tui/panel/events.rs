@@ -7,6 +7,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::observation::events::kind::{Severity, kind_name, severity};
 use crate::insight::observation::events::log::{Burst, Row};
@@ -18,9 +20,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 pub(super) use errors::{fitted, latest_errors, latest_exception, truncated};

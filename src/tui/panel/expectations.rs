@@ -5,12 +5,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::text::number;
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 

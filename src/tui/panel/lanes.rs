@@ -21,6 +21,7 @@ use ratatui::text::{Line, Span};
 
 use super::views::ReadLanes;
 use super::{Panel, Selectable, list, whole};
+use crate::command::screen::pane::Pane;
 use crate::insight::measurement::history::{Impact, Track};
 use crate::insight::observation::metrics::series::Bucket;
 use crate::sim::time::SimTime;
@@ -28,7 +29,6 @@ use crate::tui::layout::lanes::split;
 use crate::tui::layout::{below, right_of};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;

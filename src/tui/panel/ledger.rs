@@ -9,6 +9,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::ledger::{Account, DuplicateCause};
 use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
 use crate::text::number;
@@ -16,7 +17,6 @@ use crate::tui::layout::{LEDGER_LINES, below};
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

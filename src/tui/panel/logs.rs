@@ -5,13 +5,13 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::logs::{self, Level};
 use crate::sim::config::Peer;
 use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::{clock, text};
 

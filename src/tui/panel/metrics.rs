@@ -4,6 +4,8 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::insight::observation::metrics::registry::Scope;
 use crate::insight::observation::metrics::sampler::reported;
 use crate::insight::observation::metrics::subject::Subject;
@@ -14,9 +16,7 @@ use crate::tui::layout::below;
 use crate::tui::panel::{list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 

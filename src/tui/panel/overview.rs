@@ -3,9 +3,9 @@
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{Lanes, Space};
 use super::trend::unit;
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::overview::{Overview, Signal};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 
 /// From this width of the text on, a lane names the series with the largest value.
 const NAMED_CELLS_MIN: u16 = 40;

@@ -24,11 +24,11 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::{Panel, Selectable};
+use crate::command::screen::pane::Pane;
 use crate::compact::{Sort, SortedSet};
 use crate::sim::ids::PartitionIndex;
 use crate::tui::scene::Scene;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::{LogMove, RowKey};
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;

@@ -18,6 +18,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
 use crate::insight::observation::metrics::sampler::traffic::Rates;
 use crate::insight::observation::names;
@@ -28,9 +30,7 @@ use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use bars::BarTable;

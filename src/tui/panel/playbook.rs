@@ -4,12 +4,12 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 
 /// With more alerting rules, the inactive ones are only counted.

@@ -5,6 +5,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Span;
 
 use super::rollup::{Rollup, cell, no_value};
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::metrics::sampler::pressure::Load;
 use crate::insight::observation::names;
 use crate::sim::config::Config;
@@ -14,7 +15,6 @@ use crate::sim::view::ProcessState;
 use crate::text::number;
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::table::Column;

@@ -9,6 +9,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
 use crate::sim::config::ClientConfig;
@@ -20,7 +21,6 @@ use crate::tui::panel::fill::{self, BufferPanel};
 use crate::tui::panel::metrics::{self, Metrics};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;

@@ -5,10 +5,10 @@ use ratatui::text::{Line, Span};
 
 use super::lanes::{Lane, Lanes, Plot, Space};
 use super::wait;
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::real_clients::{Gauge, RealClients};
 use crate::text::number;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::{Bars, Scale};
 

@@ -5,10 +5,10 @@ use ratatui::layout::Rect;
 
 use super::real_clients;
 use super::text_pane::TextPane;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::sim::config::Peer;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 
 /// `None` if the pane has data to show.

@@ -5,6 +5,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::metrics::{Metric, OwnMetric};
 use crate::sim::fact::BlockedOn;
 use crate::sim::time::SimTime;
@@ -17,7 +18,6 @@ use crate::tui::panel::wait::{
 };
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;

@@ -2,6 +2,7 @@
 
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::preset::Preset;
 use crate::command::units::show_duration;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::debrief::page::{Page, Role};
@@ -9,7 +10,6 @@ use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::scene::Scene;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::preset::Preset;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::style::theme::Theme;
 use crate::tui::style::{clock, text};

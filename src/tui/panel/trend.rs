@@ -9,6 +9,7 @@ use ratatui::layout::Rect;
 use super::board;
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{self, Space, mean};
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::metrics::series::Series;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::observation::metrics::{
@@ -16,7 +17,6 @@ use crate::insight::observation::metrics::{
 };
 use crate::insight::observation::names;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::nice_top;
 
 /// A narrower pane has no room for a history.

@@ -8,12 +8,12 @@ use super::{
     logs, markers, overview, partition_log, partitions, playbook, producers, queue, room, runbook,
     trend, wait, warnings, with_rows, without_rows,
 };
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::insight::observation::overview::board::{Board, Table};
 use crate::tui::scene::{FLEET_MIN, Scene};
 use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::Order;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::{View, named};
 use Reader::{Lanes as AsLanes, LanesIf, Panel as AsPanel};
 
 /// Several topics with more partitions than this are rolled up.
@@ -231,7 +231,7 @@ fn has_fleet_lanes(scene: &Scene<'_>) -> bool {
 /// Whether the scenario's own panes have a lane for each producer's buffer.
 fn lists_buffers(scene: &Scene<'_>) -> bool {
     let mut names = scene.session.view().panes.iter().flatten();
-    names.any(|it| named::resolve(it) == Some((Pane::Fill, Some(View::Producers))))
+    names.any(|it| (it.pane, it.view) == (Pane::Fill, Some(View::Producers)))
 }
 
 /// Other presets list the events in a pane of their own.

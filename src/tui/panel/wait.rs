@@ -11,6 +11,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::measurement::pipeline::restart_text;
 use crate::insight::observation::metrics::{Metric, OwnMetric};
@@ -25,7 +26,6 @@ use crate::tui::layout::below;
 use crate::tui::panel::{Panel, fill};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;

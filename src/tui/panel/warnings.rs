@@ -4,12 +4,12 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::insight::diagnosis::warning::{History, Standing, Warning};
 use crate::text::number;
 use crate::tui::panel::events;
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

@@ -9,13 +9,13 @@ mod wants;
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::tui::layout::overview::{self, Usage};
 use crate::tui::layout::{self, Dashboard, Slot, Wants};
 use crate::tui::panel::{caption, difference, end_card, lesson, what_if};
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
 
 /// From this width on, there are two panes side by side.
 const WIDTH_PANES: u16 = 100;

@@ -2,6 +2,8 @@
 //! view, following the run, a pane's next view, and the details and causes of the selected row.
 
 use super::{Run, chart, what_if};
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::insight::diagnosis::triage;
 use crate::insight::diagnosis::why::row::{About, explain};
 use crate::insight::diagnosis::why::{Chain, Link, Question};
@@ -12,11 +14,9 @@ use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::partitions::key_map;
 use crate::tui::panel::{events, producers, wait};
 use crate::tui::state::msg::parts::PanesMsg;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::settings::cycle;
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::view::View;
 
 impl Run {
     /// Applies the scenario's `[view]`.

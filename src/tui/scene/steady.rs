@@ -8,6 +8,7 @@ use std::time::Duration;
 use ratatui::layout::Rect;
 
 use super::Scene;
+use crate::command::screen::pane::Pane;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::diagnosis::statement::Statement;
 use crate::insight::measurement::pipeline::Backlogs;
@@ -15,7 +16,6 @@ use crate::session::faults::changes::Change;
 use crate::sim::time::SimSpan;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::Motion;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::steady::{Held, Part, State};
 
 /// What the panes of one frame share.

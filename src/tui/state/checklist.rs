@@ -5,10 +5,10 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use crate::command::Problem;
+use crate::command::screen::pane::Pane;
 use crate::compact::{SortedMap, SortedSet};
 use crate::runbook::{Command, Entry, Kind, Runbook};
 use crate::sim::time::SimTime;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text::visible;
 
 /// The pane that has the checklist as one of its views.

@@ -6,6 +6,9 @@ mod queries;
 use ratatui::layout::Rect;
 
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
+use crate::command::screen::view::View;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::state::checklist::Checklist;
@@ -18,15 +21,12 @@ use crate::tui::state::front_end::{FrontEnd, Origin};
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::{Motion, Pace, Speed};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::{Detail, Panes, RowKey};
 use crate::tui::state::playback::{Life, Playback, TimeSource};
-use crate::tui::state::preset::Preset;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::rehearsal::RehearsalState;
 use crate::tui::state::settings::{Setting, Settings};
 use crate::tui::state::sheet::{Sheet, SheetState};
-use crate::tui::state::view::View;
 use crate::tui::state::what_if::WhatIf;
 use crate::tui::style::theme::Theme;
 

@@ -5,13 +5,13 @@ pub(crate) mod parts;
 use std::time::Duration;
 
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
 use crate::insight::diagnosis::why::Chain;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::footer::Trouble;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::playback::Life;
-use crate::tui::state::preset::Preset;
 use crate::tui::state::prompt::Completion;
 use crate::tui::state::scroll::Scroll;
 use crate::tui::state::seek::Target;

@@ -4,17 +4,17 @@
 use std::ops::{Index, IndexMut};
 
 use crate::command::pipe::Grep;
+use crate::command::screen::pane::{PANES, Pane};
+use crate::command::screen::preset::Preset;
+use crate::command::screen::view::View;
 use crate::insight::observation::metrics::Metric;
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::state::listing::{Listing, Order};
-use crate::tui::state::pane::{PANES, Pane};
-use crate::tui::state::preset::Preset;
 use crate::tui::state::scroll::{Extent, Scroll};
 use crate::tui::state::steady::Steady;
-use crate::tui::state::view::View;
 use crate::tui::state::zoom::Zoom;
 
 /// The state of all panes. Indexing by a [`Pane`] gives that of one.
@@ -69,7 +69,7 @@ pub struct Panes {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PaneState {
     /// The view that was chosen, if any.
-    pub(crate) view: Option<View>,
+    pub view: Option<View>,
     pub(crate) order: Order,
     /// The first line shown; for events, lines up from the newest.
     pub(crate) scroll: u16,

@@ -3,7 +3,7 @@
 
 use clap::ValueEnum;
 
-use crate::tui::state::preset::Preset;
+use crate::command::screen::preset::Preset;
 use crate::tui::style::theme::{Charset, Colors, Marker, ThemeName};
 
 /// The value that selects detection from the terminal.

@@ -6,8 +6,9 @@ pub mod file;
 
 use ratatui::style::{Color, Style};
 
+use crate::command::screen::preset::Preset;
 use crate::tui::keys::bindings::Keymap;
-use crate::tui::state::preset::{Layouts, Preset};
+use crate::tui::state::layouts::Layouts;
 use crate::tui::state::setting::AUTO;
 use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
 

@@ -10,10 +10,10 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
 use crate::compact::SortedMap;
 use crate::sim::ids::{BrokerIndex, GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
-use crate::tui::state::pane::Pane;
 
 /// A state is shown for at least this long, unless a worse one follows.
 const READING: Duration = Duration::from_secs(2);

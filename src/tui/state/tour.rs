@@ -1,12 +1,12 @@
 //! The hints of a first launch, and the tour, which focuses each of the four main panes on request.
 
+use crate::command::screen::pane::Pane;
 use crate::sim::time::SimTime;
 use crate::tui::keys::bindings::ACTIONS;
 use crate::tui::state::footer::Notice;
 use crate::tui::state::model::{Layer, Model, Tour};
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::{Motion, Pace};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::playback::{Life, TimeSource};
 
 /// A name of [`ACTIONS`] in braces stands for its key. Each caption fits two lines of 80

@@ -2,9 +2,9 @@
 
 use clap::ValueEnum;
 use crossterm::event::KeyCode::{F, Tab};
+use kdrill::command::screen::pane::Pane;
+use kdrill::command::screen::preset::Preset;
 use kdrill::tui::frontend::picker::{self, Picker};
-use kdrill::tui::state::pane::Pane;
-use kdrill::tui::state::preset::Preset;
 use kdrill::tui::state::settings::{Settings, word};
 use kdrill::tui::style::text;
 use kdrill::tui::style::theme::Marker;

@@ -56,7 +56,7 @@ fn the_tour_takes_the_place_of_the_caption() {
                 .run
                 .model
                 .tour
-                .and_then(|it| kdrill::tui::state::pane::Pane::ALL[..4].get(it.index));
+                .and_then(|it| kdrill::command::screen::pane::Pane::ALL[..4].get(it.index));
             assert_eq!(stage.run.model.panes.focus, *pointed.unwrap_or(&focus));
             stage = stage.press(&[ENTER]);
         }

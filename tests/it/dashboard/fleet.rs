@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use crate::support::sandbox::Sandbox;
 use crossterm::event::KeyCode::{Down, PageDown, Right, Tab, Up};
+use kdrill::command::screen::pane::Pane;
+use kdrill::command::screen::preset::Preset;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
-use kdrill::tui::state::pane::Pane;
-use kdrill::tui::state::preset::Preset;
 use kdrill::tui::state::settings::Settings;
 use ratatui::layout::Rect;
 

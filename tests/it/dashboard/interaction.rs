@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use crossterm::event::MouseEventKind::{Down, Drag, ScrollDown};
 use crossterm::event::{KeyCode, KeyModifiers, MouseButton::Left, MouseEvent, MouseEventKind};
+use kdrill::command::screen::pane::Pane;
 use kdrill::tui::keys::mouse::Grip;
 use kdrill::tui::state::msg::{Effect, Msg};
 use kdrill::tui::state::pace::Speed;
-use kdrill::tui::state::pane::Pane;
 
 use crate::support::seconds;
 use crate::support::stage::{ENTER, ESC, MEDIUM, SMALL, Stage};

@@ -2,12 +2,12 @@
 //! and a comparison of producers that leads with the faulty one.
 
 use crossterm::event::KeyCode::Up;
+use kdrill::command::screen::pane::Pane;
 use kdrill::insight::observation::events::log::Entry;
 use kdrill::scenario::library;
 use kdrill::sim::fact::{Exception, Fact};
 use kdrill::sim::time::SimSpan;
 use kdrill::tui::panel;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::text;

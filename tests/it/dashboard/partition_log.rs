@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use crossterm::event::KeyCode;
+use kdrill::command::screen::pane::Pane;
 use kdrill::text::number::count;
 use kdrill::tui::panel;
 use kdrill::tui::render::draw;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::text;
 use kdrill::tui::style::theme::{Charset, Colors};

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crossterm::event::KeyCode;
+use kdrill::command::screen::pane::Pane;
 use kdrill::scenario::Scenario;
 use kdrill::session::{Memory, Session};
 use kdrill::tui::Run;
@@ -12,7 +13,6 @@ use kdrill::tui::state::front_end::Origin;
 use kdrill::tui::state::model::Layer;
 use kdrill::tui::state::msg::Msg;
 use kdrill::tui::state::pace::Speed;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::theme::{Charset, Colors};

@@ -6,13 +6,14 @@ mod lessons;
 mod numbers;
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use kdrill::command::screen::pane::Pane;
+use kdrill::command::screen::view::View;
 use kdrill::insight::diagnosis::warning::Subject;
 use kdrill::insight::diagnosis::why::{CHAINS_MAX, Chain};
 use kdrill::sim::ids::ProducerIndex;
 use kdrill::tui::Run;
 use kdrill::tui::run::Loader;
 use kdrill::tui::state::model::Layer;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::sheet::Sheet;
 use kdrill::tui::style::text;
@@ -101,6 +102,8 @@ pub fn inspect(run: &mut Run, pane: Pane) -> Option<(Vec<String>, Vec<Chain>)> {
     let before = run.model.clone();
     run.model.panes.focus = pane;
     run.model.panes.detail = Detail::Expanded;
+    // A fleet would expand to a lane for each producer.
+    run.model.panes[Pane::Fill].view.get_or_insert(View::Flow);
     run.measure(area);
     let mut buffer = Buffer::empty(area);
     let _cursor = run.draw(&mut buffer);

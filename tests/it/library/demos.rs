@@ -7,6 +7,7 @@ mod talks;
 use std::fs;
 use std::process::{Command, Output};
 
+use kdrill::command::screen::preset::Preset;
 use kdrill::scenario::{self, Overrides, Paint, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::tui::frontend::picker::{self, Choice, Picker};
@@ -233,7 +234,7 @@ fn narration_and_view_entries_that_an_override_invalidates_are_dropped() {
         let left: Vec<_> = session.narration().iter().map(|it| &it.say).collect();
         assert_eq!(left, ["Opening", "Killed", "Offline", "Closing"]);
         assert_eq!(session.view().producer, None);
-        assert_eq!(session.view().preset.as_deref(), Some("cluster"));
+        assert_eq!(session.view().preset, Some(Preset::Cluster));
     }
 }
 

@@ -7,12 +7,12 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use crossterm::event::KeyCode;
 use kdrill::app::placement::begin;
+use kdrill::command::screen::pane::Pane;
 use kdrill::report::serve::Exporter;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::Session;
 use kdrill::text::number;
 use kdrill::tui::panel;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::panes::Detail;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;

@@ -299,7 +299,7 @@ fn a_blind_rehearsal_hides_cut_links_until_it_ends() {
     assert!(screen(&run).contains("faults   hidden") && !screen(&run).contains("cut"));
     run.model.panes.detail = kdrill::tui::state::panes::Detail::Expanded;
     assert!(screen(&run).contains("→ broker 2") && !screen(&run).contains("cut"));
-    run.model.panes.focus = kdrill::tui::state::pane::Pane::Cluster;
+    run.model.panes.focus = kdrill::command::screen::pane::Pane::Cluster;
     assert!(screen(&run).contains("2: 5 in flight"), "{}", screen(&run));
     assert!(!screen(&run).contains("cut"));
     assert!(!screen(&run).contains("links down"));

@@ -5,11 +5,11 @@ use crossterm::event::{KeyCode, KeyModifiers};
 
 use super::{Binding, Conflict, Context, When};
 use crate::command::screen::Moment;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
 use crate::tui::keys::key::Key;
 use crate::tui::keys::line_edit::Edit;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::preset::Preset;
 use crate::tui::state::scroll::Scroll;
 use crate::tui::state::seek::Target;
 use crate::tui::state::setting::Setting;

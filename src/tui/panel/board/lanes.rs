@@ -6,6 +6,7 @@ use ratatui::text::{Line, Span};
 
 use super::BoardPane;
 use super::columns::{Cell, axis, is_high};
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::measurement::history::Impact;
 use crate::insight::observation::overview::board::{BoardMetric, Table};
@@ -14,7 +15,6 @@ use crate::tui::panel::Panel;
 use crate::tui::panel::lanes::metric::Plotted;
 use crate::tui::panel::lanes::{LABEL_CELLS, Lane, Lanes, Plot, Space, equalize, share_scale};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::chart::nice_top;

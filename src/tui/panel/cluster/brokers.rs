@@ -8,6 +8,7 @@ use ratatui::text::Span;
 use ratatui::widgets::Widget;
 
 use super::Cluster;
+use crate::command::screen::pane::Pane;
 use crate::insight::diagnosis::why::notes::Replicas;
 use crate::insight::measurement::condition::SATURATED;
 use crate::insight::measurement::obstacle::DISK_BOUND;
@@ -19,7 +20,6 @@ use crate::sim::time::SimSpan;
 use crate::text::number;
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::SortKey;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{Column, Table, total_cells};

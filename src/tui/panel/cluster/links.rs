@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::Cluster;
+use crate::command::screen::pane::Pane;
 use crate::insight::measurement::condition::RECENT;
 use crate::insight::observation::metrics::sampler::pressure::Load;
 use crate::sim::command::operation::Address;
@@ -18,7 +19,6 @@ use crate::sim::view::{ConnectionState, ProducerView};
 use crate::text::number;
 use crate::tui::layout::right_of;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::steady::{Part, State};
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;

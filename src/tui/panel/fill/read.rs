@@ -4,6 +4,7 @@
 use ratatui::layout::Rect;
 
 use super::{Fill, LABEL_CELLS, Outlook};
+use crate::command::screen::pane::Pane;
 use crate::insight::measurement::obstacle::BACKED_UP;
 use crate::insight::observation::metrics::series::Series;
 use crate::insight::observation::metrics::{Metric, OwnMetric};
@@ -14,7 +15,6 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{BufferView, ProcessState, ProducerView};
 use crate::tui::panel::metrics::Metrics;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::widget::chart::{Sample, keep_peaks, plot_columns};
 
 /// Time over which the pool's growth is measured.

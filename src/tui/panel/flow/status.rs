@@ -3,6 +3,7 @@
 
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::insight::measurement::accounts::thresholds::FILL_COST;
 use crate::insight::measurement::obstacle::{Awaited, Bottleneck, Obstacle, Route, is_disk_slowed};
 use crate::insight::measurement::pipeline::{Pipeline, restart_text};
@@ -19,7 +20,6 @@ use crate::text::number;
 use crate::tui::panel::events;
 use crate::tui::panel::wait::TRUTH_SPAN;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 
 /// Shorter waits come and go, and are shown as a share of time.

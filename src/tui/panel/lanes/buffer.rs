@@ -7,6 +7,7 @@ use super::pairs::fits_result;
 use super::{
     LABEL_CELLS, Lane, Lanes, Plot, Space, equal_height, equalize, gauge, marked, mean, queues,
 };
+use crate::command::screen::pane::Pane;
 use crate::insight::measurement::accounts::thresholds::FILL_COST;
 use crate::insight::measurement::history::{History, Impact, Periods, Track};
 use crate::insight::measurement::pipeline::Pipeline;
@@ -21,7 +22,6 @@ use crate::text::number;
 use crate::tui::panel::wait::{TRUTH_SPAN, top_for};
 use crate::tui::panel::{fill, flow, real_clients};
 use crate::tui::scene::{FLEET_MIN, Scene};
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::chart::nice_top;

@@ -7,13 +7,13 @@ use ratatui::text::{Line, Span};
 
 use super::buffer::{bar_style, percent};
 use super::{Lane, Lanes, Plot, Space, equal_height, equalize, gauge};
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::measurement::history::{History, Impact, Periods, ProducerHistory};
 use crate::sim::ids::ProducerIndex;
 use crate::tui::panel::{list, producers};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::lane::{Bars, Scale, appearance};

@@ -8,9 +8,9 @@ use ratatui::text::Span;
 
 use super::{Lane, Plot, Read, Space, push_right, share_rows, summary};
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
 use crate::compact::{Sort, SortedMap};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::text;
 use crate::tui::widget::lane::Columns;
 

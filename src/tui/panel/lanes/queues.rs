@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 
 use super::Space;
 use super::buffer::percent;
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::measurement::history::Impact;
 use crate::insight::measurement::obstacle::{Obstacle, Route, connection};
@@ -15,7 +16,6 @@ use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::tui::panel::flow::{self, status};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::text;
 use crate::tui::widget::lane::appearance;

@@ -24,6 +24,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::NONE;
+use crate::command::screen::pane::Pane;
 use crate::compact::SortedSet;
 use crate::insight::observation::transaction_history::LANES_MAX;
 use crate::sim::view::TransactionView;
@@ -31,7 +32,6 @@ use crate::tui::layout::below;
 use crate::tui::panel::partition_log::LogPane;
 use crate::tui::panel::{Panel, events, list};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;

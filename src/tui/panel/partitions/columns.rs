@@ -2,10 +2,10 @@
 //! order. The state of the run has no say, so no column comes or goes.
 
 use super::compares_bytes;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::compact::Sort;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
 use crate::tui::widget::table::Column;
 
 const NAME_CELLS_MIN: u16 = 9;

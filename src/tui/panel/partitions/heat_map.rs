@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::severity::{self, Lags};
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::sampler::traffic::Rates;
 use crate::insight::observation::names;
@@ -15,7 +16,6 @@ use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::shorten::Shortener;

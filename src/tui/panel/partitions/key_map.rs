@@ -11,6 +11,8 @@ use super::Partitions;
 use super::notes::Tone;
 use super::read::Role;
 use super::segments::key_text;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::compact::Sort;
 use crate::insight::observation::placing::family::{Form, deserialized, families};
 use crate::insight::observation::placing::key_map::{
@@ -22,9 +24,7 @@ use crate::tui::keys::line_edit::LineEdit;
 use crate::tui::layout::below;
 use crate::tui::panel::{Panel, Selectable, list, without_rows};
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 
 /// The lines of the summary, the heading, and the gap beside the bars.

@@ -9,6 +9,8 @@ use super::bars::{BarRow, Fill};
 use super::read::{load, rates};
 use super::segments::{Division, Segments};
 use super::{notes, scale, sort_keys};
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::measurement::accounts::Health;
 use crate::insight::measurement::history::{Impact, Periods, is_available};
@@ -27,9 +29,7 @@ use crate::tui::panel::lanes::{
 use crate::tui::panel::list;
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::view::View;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::chart::nice_top;

@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::insight::observation::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
@@ -15,7 +16,6 @@ use crate::tui::layout::below;
 use crate::tui::panel::{list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 

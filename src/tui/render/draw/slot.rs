@@ -7,16 +7,16 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::insight::observation::names;
 use crate::tui::layout::{Slot, below, right_of};
 use crate::tui::panel::lanes::summary;
 use crate::tui::panel::{self, Panel, difference, trend};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Direction;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::view::View;
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Title, inside};
 

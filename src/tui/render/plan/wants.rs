@@ -1,6 +1,8 @@
 //! The space that a scenario needs for each pane. It is read from the scenario as written, so that
 //! no pane moves during a run.
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::compact::SortedSet;
 use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::observation::overview::board::Table;
@@ -10,8 +12,6 @@ use crate::tui::layout::overview::{LaneRows, Usage};
 use crate::tui::panel::{lanes, markers, partition_log, partitions, producers};
 use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::view::View;
 
 /// The lanes that show a transaction: those of two producers and a partition.
 const MARKERS_NEEDED: u16 = 3;

@@ -1,6 +1,9 @@
 //! The questions about a `Model` that span several of its parts, or that many modules ask.
 
 use super::{Layer, Model};
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
+use crate::command::screen::view::View;
 use crate::session::Session;
 use crate::session::live::TIME_IS_REAL;
 use crate::tui::state::checklist::{Checklist, PANE};
@@ -11,13 +14,10 @@ use crate::tui::state::footer::Trouble;
 use crate::tui::state::front_end::{ControlSet, Medium};
 use crate::tui::state::lesson::{Lesson, Page};
 use crate::tui::state::pacing::Pacing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::playback::TimeSource;
-use crate::tui::state::preset::Preset;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::settings::Switch;
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::view::View;
 use crate::tui::state::what_if::Relation;
 
 impl Model {

@@ -10,6 +10,8 @@ use super::Msg;
 use crate::command::logs::LogsCommand;
 use crate::command::prompt::table::Table;
 use crate::command::screen::Branch;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::experiment::effects::MeasuredChange;
 use crate::experiment::replay::offers::Offer;
 use crate::insight::diagnosis::triage::Symptom;
@@ -27,12 +29,10 @@ use crate::tui::state::front_end::{Files, SaveRequest};
 use crate::tui::state::listing::Listing;
 use crate::tui::state::pace::{Motion, Speed};
 use crate::tui::state::pacing::Pacing;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::scroll::{Extent, Scroll};
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::view::View;
 use crate::tui::state::what_if::{Relation, Replay};
 
 #[derive(Clone, Debug, PartialEq)]

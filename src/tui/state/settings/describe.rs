@@ -4,9 +4,9 @@ use clap::ValueEnum;
 use serde_json::{Map, Value, json};
 
 use super::{Setting, Settings, Switch, word, words};
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
 use crate::tui::keys::bindings::{ACTIONS, dashboard_binding};
-use crate::tui::state::pane::Pane;
-use crate::tui::state::preset::Preset;
 
 /// The help text on key syntax.
 pub(super) const KEY: &str =

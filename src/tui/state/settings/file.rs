@@ -12,14 +12,14 @@ use annotate_snippets::{AnnotationKind, Level, Renderer, Snippet};
 use toml_edit::{Document, DocumentMut, Item, TableLike, Value};
 
 use super::{Setting, Settings, describe, meant, word, words};
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
 use crate::tui::keys::bindings::{ACTIONS, BINDINGS};
 use crate::tui::keys::key::Key;
-use crate::tui::state::pane::Pane;
-use crate::tui::state::preset::Preset;
 use crate::tui::style::theme::parse_style;
 
 /// The maximum number of errors shown.

@@ -1,12 +1,12 @@
 //! Updates the runbook checklist of a rehearsal: showing it, copying a step to the prompt, and
 //! ticking steps off.
 
+use crate::command::screen::view::View;
 use crate::tui::state::checklist::{Checklist, NO_MORE, NO_RUNBOOK, PANE, warning};
 use crate::tui::state::footer::{Notice, Trouble};
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::parts::ChecklistMsg;
 use crate::tui::state::panes::{Detail, RowKey};
-use crate::tui::state::view::View;
 
 pub(super) fn update(model: &mut Model, message: ChecklistMsg) {
     match (message, &mut model.checklist) {

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::Task;
 use crate::command::screen::Moment;
+use crate::command::screen::pane::Pane;
 use crate::insight::diagnosis::why::{self, Question};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -15,7 +16,6 @@ use crate::tui::state::front_end::Origin;
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::{Advanced, Branched, Effect, Msg, Sought};
 use crate::tui::state::pace::{Motion, Pace, Speed};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::Detail;
 use crate::tui::state::playback::{Life, Seek};
 use crate::tui::state::rehearsal::Rehearsing;

@@ -1,14 +1,14 @@
 //! Applies the messages of a front end: the event loop, plain mode or a recording.
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::tui::state::front_end::{ControlSet, Medium};
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::{Motion, Pace};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::playback::TimeSource;
 use crate::tui::state::settings::Switch;
 use crate::tui::state::tour;
-use crate::tui::state::view::View;
 use crate::tui::style::theme::Charset;
 
 pub(super) fn update(model: &mut Model, message: FrontEndMsg) {

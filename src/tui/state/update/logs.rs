@@ -2,14 +2,14 @@
 //! the pane while it is scrolled up.
 
 use crate::command::logs::LogsCommand;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::logs;
 use crate::session::Session;
 use crate::sim::config::Peer;
 use crate::tui::state::model::Model;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::{Detail, LogsView};
 use crate::tui::state::settings::cycle;
-use crate::tui::state::view::View;
 
 pub(super) fn follow(model: &mut Model, command: LogsCommand) {
     open(model);

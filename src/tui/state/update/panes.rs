@@ -3,6 +3,9 @@
 
 use super::logs;
 use crate::command::prompt::table::Table;
+use crate::command::screen::named::NamedPane;
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
@@ -14,11 +17,8 @@ use crate::sim::ids::TopicIndex;
 use crate::sim::time::SimTime;
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::parts::PanesMsg;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::Detail;
-use crate::tui::state::settings::meant;
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::view::{View, named};
 
 pub(super) fn update(model: &mut Model, message: PanesMsg, session: &Session) {
     match message {
@@ -65,7 +65,7 @@ fn open(model: &mut Model, session: &Session) {
     }
     let view = session.view();
     let config = &session.scenario().config;
-    if let Some(preset) = view.preset.as_deref().and_then(meant)
+    if let Some(preset) = view.preset
         && !model.settings.has_chosen_preset()
     {
         model.panes.layout.preset = Some(preset);
@@ -81,7 +81,7 @@ fn open(model: &mut Model, session: &Session) {
     let mut topics = config.topics.iter();
     let topic = topics.position(|it| Some(&it.name) == view.topic.as_ref());
     model.panes.topic = topic.map(|index| TopicIndex(index as u16));
-    focus_named(model, session, view.focus.as_deref());
+    focus_named(model, session, view.focus);
 }
 
 fn show_problem(model: &mut Model, key: KeyMoment, session: &Session) {
@@ -131,16 +131,13 @@ fn is_laid_out_chart(model: &Model) -> bool {
 }
 
 /// Takes the rows of `[view] panes`, and focuses the first.
-fn lay_out(model: &mut Model, names: &[Vec<String>]) {
+fn lay_out(model: &mut Model, rows: &[Vec<NamedPane>]) {
     let panes = &mut model.panes;
-    let mut choose = |name: &String| {
-        let (pane, chosen) = named::resolve(name)?;
-        panes[pane].view = chosen.or(panes[pane].view);
-        Some(pane)
+    let mut choose = |&NamedPane { pane, view, .. }: &NamedPane| {
+        panes[pane].view = view.or(panes[pane].view);
+        pane
     };
-    let rows = names
-        .iter()
-        .map(|row| row.iter().filter_map(&mut choose).collect());
+    let rows = rows.iter().map(|row| row.iter().map(&mut choose).collect());
     panes.layout.rows = rows.collect();
     if let Some(&first) = panes.layout.rows.iter().flatten().next() {
         model.focus_on(first);
@@ -148,13 +145,11 @@ fn lay_out(model: &mut Model, names: &[Vec<String>]) {
 }
 
 /// Focuses the pane that a scenario names, unless the user's own preset leaves it out.
-fn focus_named(model: &mut Model, session: &Session, name: Option<&str>) {
+fn focus_named(model: &mut Model, session: &Session, named: Option<NamedPane>) {
     let is_scenarios =
         model.panes.layout.preset == Some(model.settings.preset) || model.scenario_rows().is_some();
-    let Some((pane, view)) = name
-        .and_then(named::resolve)
-        .filter(|(pane, _)| is_scenarios || model.laid_out_panes().contains(pane))
-    else {
+    let is_shown = |it: &NamedPane| is_scenarios || model.laid_out_panes().contains(&it.pane);
+    let Some(NamedPane { pane, view, .. }) = named.filter(is_shown) else {
         return;
     };
     // The activity returns when a caption moves on from a pane in its slot.
@@ -200,11 +195,8 @@ fn follow(model: &mut Model, session: &Session) {
         || model.panes.selected.is_some();
     let are_shown = !model.hides_captions() && !session.are_captions_outdated();
     if is_new && !is_user_busy && are_shown {
-        let mut names = session
-            .captions()
-            .filter_map(|(_, caption)| caption.focus.as_deref());
-        let name = names.next_back().or(session.view().focus.as_deref());
-        focus_named(model, session, name);
+        let mut names = session.captions().filter_map(|(_, caption)| caption.focus);
+        focus_named(model, session, names.next_back().or(session.view().focus));
     }
 }
 

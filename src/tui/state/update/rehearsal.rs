@@ -2,6 +2,7 @@
 //! for the diagnosis, and the debrief.
 
 use super::dashboard;
+use crate::command::screen::pane::Pane;
 use crate::rehearsal::Verdict;
 use crate::session::Session;
 use crate::tui::state::console::Kind;
@@ -10,7 +11,6 @@ use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::Msg;
 use crate::tui::state::msg::parts::RehearsalMsg;
 use crate::tui::state::pace::Motion;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::sheet::Sheet;
 

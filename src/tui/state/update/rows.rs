@@ -1,13 +1,13 @@
 //! Opens the selected row of a pane: drills down into it, or shows its details.
 
 use super::{Task, checklist, dashboard};
+use crate::command::screen::pane::Pane;
+use crate::command::screen::view::View;
 use crate::session::Session;
 use crate::tui::state::model::Model;
 use crate::tui::state::msg::Msg;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::{Detail, RowKey};
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::view::View;
 
 pub(super) fn open(model: &mut Model, session: &Session) -> Option<Task> {
     match model.panes.row_to_open() {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::{Task, dashboard};
+use crate::command::screen::pane::Pane;
 use crate::scenario::{self, Overrides, Source};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
@@ -12,7 +13,6 @@ use crate::tui::state::front_end::Origin;
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::{Advanced, Effect, Msg};
 use crate::tui::state::pace::{Motion, Speed};
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::Detail;
 use crate::tui::state::playback::Life;
 use crate::tui::state::prompt::Completion;

@@ -1,11 +1,11 @@
 //! Tests that a healthy run raises no warning, and no flag in any pane.
 
+use kdrill::command::screen::pane::Pane;
 use kdrill::scenario::{Overrides, library};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimSpan;
 use kdrill::sim::view::{GroupState, ProcessState};
 use kdrill::tui::Run;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::panes::Detail;
 use kdrill::tui::state::settings::Settings;
 use kdrill::tui::style::text;

@@ -1,9 +1,9 @@
 //! Tests that the cluster, consumers and buffer panes say what is true of a run, and that a warning
 //! ends with its cause.
 
+use kdrill::command::screen::pane::Pane;
 use kdrill::insight::diagnosis::warning::{Standing, Subject};
 use kdrill::sim::ids::ProducerIndex;
-use kdrill::tui::state::pane::Pane;
 
 use super::{inspect, joined};
 use crate::support::stage::{MEDIUM, Stage};

@@ -3,13 +3,13 @@
 
 use std::sync::LazyLock;
 
+use kdrill::command::screen::pane::Pane;
 use kdrill::insight::diagnosis::warning::{Subject, Warning};
 use kdrill::insight::observation::names;
 use kdrill::kafka::metric_name::ProducerMetric;
 use kdrill::session::Session;
 use kdrill::sim::view::PartitionView;
 use kdrill::tui::Run;
-use kdrill::tui::state::pane::Pane;
 use regex::Regex;
 
 use super::inspect;

@@ -2,11 +2,11 @@
 //! that `w` traces it to its fault.
 
 use kdrill::app::swarm::draw;
+use kdrill::command::screen::pane::Pane;
 use kdrill::scenario::{self, Overrides, Source};
 use kdrill::session::{Memory, Session};
 use kdrill::sim::time::SimTime;
 use kdrill::tui::Run;
-use kdrill::tui::state::pane::Pane;
 use kdrill::tui::state::settings::Settings;
 
 use crate::diagnosis::agreement::{disagreements, inspect, joined};

@@ -6,13 +6,13 @@ use super::row::{self, Subject};
 use super::scale::Scale;
 use super::strip::{Bins, Strip};
 use super::symbol::Symbol;
+use crate::command::screen::pane::Pane;
 use crate::compact::SortedSet;
 use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space};
 use crate::tui::panel::list;
 use crate::tui::panel::markers::{counts, title, transactions};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
-use crate::tui::state::pane::Pane;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 
 use ratatui::text::{Line, Span};
 
+use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
@@ -15,7 +16,6 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{EndedBy, ProcessState, TransactionView};
 use crate::text::number;
 use crate::tui::scene::Scene;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::steady::Part;
 use crate::tui::style::text;
 

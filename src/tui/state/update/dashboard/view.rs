@@ -3,13 +3,13 @@
 
 use clap::ValueEnum;
 
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
 use crate::tui::state::footer::Notice;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::model::{Layer, Model};
 use crate::tui::state::msg::Msg;
-use crate::tui::state::pane::Pane;
 use crate::tui::state::panes::{Detail, LogMove};
-use crate::tui::state::preset::Preset;
 use crate::tui::state::rehearsal::Rehearsing;
 use crate::tui::state::scroll::Scroll;
 use crate::tui::state::settings::{Setting, Switch, cycle, word};

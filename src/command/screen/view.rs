@@ -1,10 +1,9 @@
 //! The views among which a pane of the dashboard can switch.
 
-pub(crate) mod named;
-
 /// One of the things that a pane can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum View {
+#[expect(missing_docs, reason = "most are named after their titles")]
+pub enum View {
     /// The pane's own table or chart.
     Standard,
     Flow,

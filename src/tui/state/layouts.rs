@@ -1,27 +1,8 @@
-//! Dashboard presets: named layouts of a few large panes for one concern, such as producers or
-//! transactions.
+//! The rows of panes that each dashboard preset shows, which the configuration file can replace.
 
-use clap::ValueEnum;
-
+use crate::command::screen::pane::Pane;
+use crate::command::screen::preset::Preset;
 use crate::compact::{Sort, SortedMap};
-use crate::tui::state::pane::Pane;
-
-/// Pane layout.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
-pub enum Preset {
-    /// The four main panes, the activity and the ledger.
-    Overview,
-    /// Buffer usage, blocking and record outcomes.
-    Producer,
-    /// Load, skew and lag.
-    Partitions,
-    /// Transaction markers, producers and consumers.
-    Transactions,
-    /// Brokers, links and leaders.
-    Cluster,
-    /// Playbook, alerts and diagnostic panes.
-    Rehearsal,
-}
 
 /// The panes of each preset, as rows from the top. One without rows shows all panes.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,10 +2,13 @@
 //! focuses it.
 
 use clap::ValueEnum;
-use strum::VariantArray;
+use strum::{IntoStaticStr, VariantArray};
 
 /// One pane.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, VariantArray)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum, IntoStaticStr, VariantArray,
+)]
+#[strum(serialize_all = "kebab-case", const_into_str)]
 pub enum Pane {
     /// Usage of `buffer.memory` or librdkafka's queue.
     Fill,
@@ -13,6 +16,7 @@ pub enum Pane {
     Wait,
     /// Load of each partition.
     #[value(name = "load")]
+    #[strum(serialize = "load")]
     Partitions,
     /// Transaction markers, or consumers.
     #[value(alias = "consumers")]
