@@ -22,6 +22,11 @@ impl Session {
         self.command_log().schedule()
     }
 
+    /// Whether a typed command takes effect at this time.
+    pub(crate) fn has_typed_at(&self, at: SimTime) -> bool {
+        self.journal().iter().any(|it| it.at == at)
+    }
+
     pub(super) const fn log_mut(&mut self) -> &mut CommandLog {
         &mut self.spec.attempt.log
     }
