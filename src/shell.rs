@@ -177,7 +177,7 @@ pub(crate) struct State {
     pub(crate) watch: Option<Watch>,
     /// What the last input printed, if it failed after printing something.
     pub(crate) partial_output: Option<String>,
-    /// Whether the last successful input printed only a one-line description of its effect.
+    /// Whether the last successful input printed only a confirmation.
     pub(crate) has_confirmed: bool,
     /// Whether a command of the last input failed that is not an inspection.
     pub(crate) has_failed_change: bool,

@@ -10,6 +10,8 @@ pub(crate) struct Reply {
     pub(crate) status: u8,
     /// The error for the part of a command that was refused, if the rest was carried out.
     pub(crate) refusal: Option<String>,
+    /// Whether it is one short sentence, which a front end can show beside its prompt.
+    pub(crate) is_confirmation: bool,
 }
 
 impl Reply {
@@ -19,6 +21,20 @@ impl Reply {
             stderr,
             ..Self::default()
         }
+    }
+
+    /// A sentence that says what a command has done. It has no line break.
+    pub(crate) fn confirmation(sentence: String) -> Self {
+        Self {
+            is_confirmation: true,
+            ..sentence.into()
+        }
+    }
+
+    /// Adds a line to a reply that lacks its last line break, and makes it ordinary output.
+    pub(crate) fn add_line(&mut self, line: &str) {
+        self.stdout.extend(["\n", line]);
+        self.is_confirmation = false;
     }
 
     /// Both streams, as a terminal shows them.

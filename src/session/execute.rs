@@ -25,8 +25,8 @@ impl Session {
                 problem
             });
         }
-        if let Some(output) = self.session_command(line) {
-            return Ok(output?.into());
+        if let Some(reply) = self.session_command(line) {
+            return reply;
         }
 
         self.follow_real_names();
@@ -64,8 +64,8 @@ impl Session {
         let reply = output::of_operation(&operation, output, bootstrap, line, &self.simulation);
         let reply = match (reply, operation.command().or(operation.burst())) {
             (Some(reply), _) if !self.undoes_pending_deploy(&operation) => reply,
-            (_, Some(command)) => self.reply(command, line).map(Reply::from),
-            (_, None) => Ok(line.to_owned().into()),
+            (_, Some(command)) => self.reply(command, line),
+            (_, None) => Ok(Reply::confirmation(line.to_owned())),
         };
         interrupt::check().map_err(|it| Problem::new(it.to_string(), 0..line.len()))?;
 
@@ -100,11 +100,11 @@ impl Session {
         {
             self.await_tool(tool.index);
         }
-        delayed.map_or(reply, |it| Ok(it.into()))
+        delayed.map_or(reply, |it| Ok(Reply::confirmation(it)))
     }
 
     /// The reply to a command that has no tool output of its own.
-    fn reply(&self, command: &Command, line: &str) -> Result<String, Problem> {
+    fn reply(&self, command: &Command, line: &str) -> Result<Reply, Problem> {
         let simulation = &self.simulation;
         if matches!(command, Command::SetRate { .. } | Command::SetClient { .. }) {
             let earlier = self.journal()[..self.given]
@@ -117,23 +117,28 @@ impl Session {
         }
 
         match command {
-            Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation)),
+            Command::Inquire(inquiry) => Ok(output::answer(inquiry, simulation).into()),
             Command::Follow { key, record } => {
                 let trace = self.insight.follow(simulation, key, *record);
-                trace.map_err(|text| Problem::on_line(text, line))
+                trace
+                    .map(Reply::from)
+                    .map_err(|text| Problem::on_line(text, line))
             }
             // These print nothing on success.
             &Command::AddPartitions { topic, partitions } => simulation
                 .check_growth(topic, partitions)
-                .map(|()| String::new())
+                .map(|()| Reply::default())
                 .map_err(|text| output::refusal(&text, line)),
             Command::PlacePartitions { topic, replicas } => simulation
                 .check_placement(*topic, replicas)
-                .map(|()| String::new())
+                .map(|()| Reply::default())
                 .map_err(|text| output::refusal(&text, line)),
-            _ => Ok(completed(command, simulation.config())
-                .or_else(|| action::words(command, simulation.config()))
-                .unwrap_or_else(|| line.to_owned())),
+            _ => {
+                let sentence = completed(command, simulation.config())
+                    .or_else(|| action::words(command, simulation.config()))
+                    .unwrap_or_else(|| line.to_owned());
+                Ok(Reply::confirmation(sentence))
+            }
         }
     }
 }

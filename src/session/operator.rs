@@ -10,7 +10,7 @@ use super::Session;
 use super::until::Stride;
 use crate::command::tools::FOREGROUND_MAX;
 use crate::command::units::show_duration;
-use crate::command::{self, Problem};
+use crate::command::{self, Problem, Reply};
 use crate::compact::Sort;
 use crate::insight::observation::overview::board::{Board, Table};
 use crate::rehearsal::attempt::{Attempt, Replies};
@@ -135,7 +135,7 @@ impl Session {
 
     /// Advances time by `span`, or until the verdict. A new page or a team's reply also wakes a
     /// person on call.
-    pub(super) fn wait(&mut self, span: SimSpan) -> String {
+    pub(super) fn wait(&mut self, span: SimSpan) -> Reply {
         let from = self.now();
         let verdict = self.verdict();
         let line = format!("wait {}", show_duration(span));
@@ -174,18 +174,16 @@ impl Session {
         } else if reply == Some(self.now()) {
             text.push_str(", when a team replied");
         }
+        let mut output = Reply::confirmation(text);
         let lists = self.spec.attempt.replies == Replies::InOutput;
         for (at, message) in self.completions().filter(|(at, _)| lists && from < *at) {
             let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
-            append(
-                &mut text,
-                format_args!("\n{}{}", time.unwrap_or_default(), escaped(message)),
-            );
+            output.add_line(&(time.unwrap_or_default() + &escaped(message)));
         }
         if let Some(note) = self.outstanding().filter(|_| lists) {
-            append(&mut text, format_args!("\n{note}"));
+            output.add_line(&note);
         }
-        text
+        output
     }
 
     /// The completion messages of delayed actions so far and the

@@ -3,21 +3,21 @@
 
 use super::Session;
 use super::live::TIME_IS_REAL;
-use crate::command::Problem;
 use crate::command::prompt::table::{RehearsalCommand, SessionCommand};
 use crate::command::prompt::{self, Mode};
+use crate::command::{Problem, Reply};
 use crate::sim::command::operation::Verb;
 use crate::sim::command::operation::meaning::Meaning;
 
 impl Session {
     /// Runs an expanded command if it is a [`SessionCommand`], and returns its output.
-    pub(super) fn session_command(&mut self, line: &str) -> Option<Result<String, Problem>> {
+    pub(super) fn session_command(&mut self, line: &str) -> Option<Result<Reply, Problem>> {
         let mode = self.rehearsal.as_ref().map(|_| Mode::Rehearsal);
         let command = prompt::parse_session_command(line, &self.names, mode.as_slice())?;
         Some(command.and_then(|command| self.run_command(command, line)))
     }
 
-    fn run_command(&mut self, command: SessionCommand, line: &str) -> Result<String, Problem> {
+    fn run_command(&mut self, command: SessionCommand, line: &str) -> Result<Reply, Problem> {
         Ok(match command {
             SessionCommand::Wait(_) if self.is_live() => {
                 return Err(Problem::on_line(TIME_IS_REAL, line));
@@ -26,15 +26,17 @@ impl Session {
             SessionCommand::Query(query) => {
                 let output = self.query(&query, line)?;
                 self.record_read(line, Meaning::read(Verb::Query));
-                output
+                output.into()
             }
-            SessionCommand::Logs(logs) => self.read_logs(&logs),
+            SessionCommand::Logs(logs) => self.read_logs(&logs).into(),
             SessionCommand::Escalate(words) => match &borrowed(&words)[..] {
-                [] => self.escalations(),
-                [team, subject @ ..] => self.escalate(team, subject, line)?,
+                [] => self.escalations().into(),
+                [team, subject @ ..] => Reply::confirmation(self.escalate(team, subject, line)?),
             },
-            SessionCommand::Diagnose(words) if words.is_empty() => self.causes_table(),
-            SessionCommand::Diagnose(words) => self.diagnose(&borrowed(&words), line)?,
+            SessionCommand::Diagnose(words) if words.is_empty() => self.causes_table().into(),
+            SessionCommand::Diagnose(words) => {
+                Reply::confirmation(self.diagnose(&borrowed(&words), line)?)
+            }
         })
     }
 

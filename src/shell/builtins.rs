@@ -8,6 +8,7 @@ use super::input::BYTES_MAX;
 use super::machine::{DEFINITIONS_MAX, Machine, Status, Stop, invalid, unsupported};
 use super::options::Options;
 use super::{Switches, absent, clock, expand, tool, work};
+use crate::command::Reply;
 use crate::secrets::Syntax;
 use crate::text::pattern::is_in;
 use crate::text::strings::append;
@@ -113,7 +114,7 @@ impl Machine<'_> {
                     return Err("usage: sleep SECONDS".into());
                 };
                 let reply = self.wait(clock::duration(time)?)?;
-                self.reply_unless_captured(&reply.text())
+                self.reply_unless_captured(reply)
             }
             "seq" => self.print(&seq(arguments)?),
             "date" => self.print(&clock::date(words, self.backend.simulation())?),
@@ -201,7 +202,8 @@ impl Machine<'_> {
     fn exit(&mut self, arguments: &[String]) -> Status {
         if self.depth == 0 && arguments.is_empty() {
             if let Some(host) = self.state.host.take() {
-                return self.reply(&format!("left {}", expand::shown(&host)));
+                let sentence = format!("left {}", expand::shown(&host));
+                return self.reply(Reply::confirmation(sentence));
             }
             if is_in(self.source.trim(), "exit logout") {
                 return Ok(0);

@@ -15,7 +15,7 @@ mod systemd;
 
 use super::machine::{Machine, Status, Stop, needs_value, problem, unsupported};
 use super::{clock, expand, tool};
-use crate::command::{Kind, Missing};
+use crate::command::{Kind, Missing, Reply};
 use crate::logs::processes::{Exit, Life};
 use crate::sim::command::operation::Verb;
 use crate::sim::config::Peer;
@@ -507,7 +507,7 @@ impl Machine<'_> {
     }
 
     /// Starts or stops processes, and returns the replies of the kdrill commands.
-    fn control(&mut self, processes: &[Process], control: Control) -> Result<String, Stop> {
+    fn control(&mut self, processes: &[Process], control: Control) -> Result<Reply, Stop> {
         if processes.contains(&Process::Controller) {
             return Err(unsupported(
                 "stopping and starting a dedicated controller is not simulated",
@@ -538,14 +538,16 @@ impl Machine<'_> {
                     _ => "broker",
                 };
                 for verb in verbs {
-                    replies.push(self.ask(&tool::join(&[kind, verb, &name]))?.text());
+                    replies.push(self.ask(&tool::join(&[kind, verb, &name]))?);
                 }
                 if verbs == ["stop"] && self.ignores_sigterm(process) {
                     self.wait_for(process, 5, |it, process| it.see(process).life.is_down)?;
                 }
                 if verbs.is_empty() {
                     let state = systemd::active_state(self.see(process).phase);
-                    replies.push(format!("{kind} {name} is already {state}"));
+                    replies.push(Reply::confirmation(format!(
+                        "{kind} {name} is already {state}"
+                    )));
                 }
             }
             if verbs.last().is_some_and(|it| it.ends_with("start")) {
@@ -556,13 +558,17 @@ impl Machine<'_> {
             }
         }
         self.backend.settle();
-        Ok(replies.join("\n"))
+        let joined = replies.into_iter().reduce(|mut all, next| {
+            all.add_line(&next.text());
+            all
+        });
+        Ok(joined.unwrap_or_default())
     }
 
     /// [`Self::control`] for a command that prints nothing of its own.
     fn control_and_reply(&mut self, processes: &[Process], control: Control) -> Status {
         let reply = self.control(processes, control)?;
-        self.reply_unless_captured(&reply)
+        self.reply_unless_captured(reply)
     }
 
     /// Advances simulated time in steps of `seconds` until `is_done`, like a blocking command.

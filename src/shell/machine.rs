@@ -7,7 +7,7 @@ mod status;
 use std::ops::Range;
 
 use super::{Backend, State, Switches, TEXT_BYTES_MAX, Watch, expand, work};
-use crate::command::{Kind, Missing, Problem};
+use crate::command::{Kind, Missing, Problem, Reply};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
 use crate::secrets::TooMany;
@@ -122,6 +122,8 @@ pub(super) struct Machine<'a> {
     captures: Vec<String>,
     /// The last reply that had no line break.
     sentence: Option<String>,
+    /// Whether that reply was a confirmation.
+    is_confirmation: bool,
     /// Failures that nothing handled.
     failures: Vec<Failure>,
     /// The line that the cluster has just rejected, until its failure is recorded.
@@ -149,6 +151,7 @@ impl<'a> Machine<'a> {
             transcript: String::new(),
             captures: Vec::new(),
             sentence: None,
+            is_confirmation: false,
             failures: Vec::new(),
             rejected: None,
             steps: 0,
@@ -172,7 +175,7 @@ impl<'a> Machine<'a> {
         let Some(mut failure) = self.failures.first().map(|it| it.problem.clone()) else {
             let sentence = self.sentence.map(|it| self.state.secrets.mask(&it));
             let sentence = sentence.filter(|it| format!("{it}\n") == output);
-            self.state.has_confirmed = sentence.is_some() && output.lines().count() == 1;
+            self.state.has_confirmed = sentence.is_some() && self.is_confirmation;
             return Ok(sentence.unwrap_or(output));
         };
         failure = self.masked(failure);
@@ -202,20 +205,24 @@ impl<'a> Machine<'a> {
     }
 
     /// Prints a reply, which may lack its line break.
-    pub(super) fn reply(&mut self, text: &str) -> Status {
+    pub(super) fn reply(&mut self, reply: Reply) -> Status {
+        let is_confirmation = reply.is_confirmation;
+        let text = reply.text();
         if text.is_empty() || text.ends_with('\n') {
-            return self.print(text);
+            return self.print(&text);
         }
-        self.sentence = Some(text.to_owned());
-        self.print(&format!("{text}\n"))
+        let line = format!("{text}\n");
+        self.sentence = Some(text);
+        self.is_confirmation = is_confirmation;
+        self.print(&line)
     }
 
     /// [`Self::reply`] for a command whose real counterpart prints nothing.
-    pub(super) fn reply_unless_captured(&mut self, text: &str) -> Status {
+    pub(super) fn reply_unless_captured(&mut self, reply: Reply) -> Status {
         if self.is_captured() {
             return Ok(0);
         }
-        self.reply(text)
+        self.reply(reply)
     }
 
     /// Writes a line to the terminal, bypassing any pipe or redirection.

@@ -131,10 +131,9 @@ impl Machine<'_> {
         let status = reply.status;
         if self.is_captured() {
             reply.stderr.lines().for_each(|it| self.note(it));
-            self.reply(&reply.stdout)?;
-        } else {
-            self.reply(&reply.text())?;
+            reply.stderr.clear();
         }
+        self.reply(reply)?;
         Ok(status)
     }
 

@@ -6,6 +6,7 @@ use super::files::base_name;
 use super::machine::{Handling, Machine, Status, Stop};
 use super::options::Options;
 use super::{Switches, Watch, clock, expand, work};
+use crate::command::Reply;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::pattern::is_in;
 
@@ -143,7 +144,8 @@ impl Machine<'_> {
             expand::check_set(&[host])?;
             let what = self.describe_host(host)?;
             self.state.host = Some(host.to_owned());
-            return self.reply(&format!("now on {host} ({what}); `exit` leaves it"));
+            let sentence = format!("now on {host} ({what}); `exit` leaves it");
+            return self.reply(Reply::confirmation(sentence));
         }
         self.check_host(host)?;
         self.subshell(|machine| {

@@ -27,6 +27,9 @@ fn command_outcome(
         (_, Command::Inquire(Inquiry::FilterTopics(None, it))) => {
             Ok(topics::filter_all(*it, simulation))
         }
+        (_, Command::SetBroker { .. } | Command::SetTopic { .. }) => {
+            configs::altered(command, simulation)
+        }
         _ => command_result(command, simulation)?.map(Reply::from),
     };
     Some(result.map_err(|text| failure(&text, line)))
@@ -116,9 +119,6 @@ fn command_result(command: &Command, simulation: &Simulation) -> Option<Result<S
         Command::AbortTransaction(abort) => transactions::outcome(abort, simulation),
         Command::ForceTerminate(id) => transactions::terminated(id, simulation),
         Command::CreateTopic(_) | Command::DeleteTopic(..) => create::outcome(command, simulation),
-        Command::SetBroker { .. } | Command::SetTopic { .. } => {
-            configs::altered(command, simulation)
-        }
         Command::SetQuota {
             entity,
             producer_byte_rate: None,

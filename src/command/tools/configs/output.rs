@@ -3,6 +3,7 @@
 //! Simplification: the synonyms of a topic's keys come from the first broker, where the real tool
 //! queries any broker.
 
+use crate::command::reply::Reply;
 use crate::kafka::config::broker::{self, dynamic};
 use crate::kafka::config::{DefaultValue, MASK};
 use crate::kafka::quota::QuotaName;
@@ -41,18 +42,19 @@ pub(crate) fn completed(command: &Command, config: &Config) -> Option<String> {
 }
 
 /// The output or error of `--alter` for a topic or for brokers.
-pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<String, String> {
+pub(crate) fn altered(command: &Command, simulation: &Simulation) -> Result<Reply, String> {
     let checked = simulation.check_admin(command);
     checked.map_err(|text| format!("{ERROR}{text}"))?;
-    let mut text = completed(command, simulation.config()).unwrap_or_default();
+    let mut reply =
+        Reply::confirmation(completed(command, simulation.config()).unwrap_or_default());
     if let Command::SetTopic {
         topic: TopicIndex::CONSUMER_OFFSETS,
         ..
     } = command
     {
-        text += "\n# kdrill: __consumer_offsets has no log, so its settings have no effect";
+        reply.add_line("# kdrill: __consumer_offsets has no log, so its settings have no effect");
     }
-    Ok(text)
+    Ok(reply)
 }
 
 /// The output of `--describe` for a topic.

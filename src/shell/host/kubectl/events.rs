@@ -1,7 +1,7 @@
 //! The simulated `kubectl get events`: pod lifecycle, rollouts and audited Kafka changes. Injected
 //! faults themselves never appear as events.
 
-use crate::command::render;
+use crate::command::{Reply, render};
 use crate::compact::{Sort, SortedMap};
 use crate::logs::processes::Exit;
 use crate::shell::host::{exit_code, row, table};
@@ -119,7 +119,7 @@ impl Machine<'_> {
             self.follow();
         }
         if events.is_empty() {
-            return self.reply_unless_captured("No events found.");
+            return self.reply_unless_captured(Reply::confirmation("No events found.".to_owned()));
         }
         let rows = self.event_rows(&events);
         self.print(&table(&rows[usize::from(options.has("no-headers"))..]))

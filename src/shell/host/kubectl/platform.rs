@@ -108,7 +108,7 @@ impl Machine<'_> {
         self.check_growth(broker, &size)?;
         let reply = self.ask(&tool::join(&["disk", "resize", &id, &size]))?;
         self.print(&format!("persistentvolumeclaim/{name} patched\n"))?;
-        self.reply_unless_captured(&reply.text())
+        self.reply_unless_captured(reply)
     }
 
     /// Kubernetes never shrinks a volume.
@@ -154,7 +154,7 @@ impl Machine<'_> {
         let size = quantity(bytes, ["B", "KiB", "MiB", "GiB"]);
         for (_, id) in self.grammar_names(pods) {
             let reply = self.ask(&tool::join(&["broker", "heap", &id, &size, "--roll"]))?;
-            self.reply_unless_captured(&reply.text())?;
+            self.reply_unless_captured(reply)?;
         }
         self.note(&format!("note: {ROLL}"));
         Ok(())
