@@ -30,7 +30,8 @@ pub(crate) trait Query: 'static {
         true
     }
 
-    /// The equivalent in the public [`Command`] type. New tools have none.
+    /// The equivalent [`Command`], which a timeline can run too. Without one, the query is only
+    /// available at the prompt.
     fn inspection(&self) -> Option<Inspection> {
         None
     }

@@ -1,4 +1,4 @@
-//! Simulates the forms of `kafka-consumer-groups.sh` that the public `Command` type cannot express:
+//! Simulates the forms of `kafka-consumer-groups.sh` that go beyond one group and one position:
 //! several groups, resets to a time or from a file, `--export` and `--list --state`.
 
 use super::output::{NO_ACTION, answer, reset_table, width};

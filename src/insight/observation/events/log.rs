@@ -75,7 +75,9 @@ pub struct EventLog {
     entries: VecDeque<Entry>,
     bursts: VecDeque<Burst>,
     markers: Vec<Marker>,
-    /// Kept apart, so that a flood of other facts neither evicts them nor is split by them.
+    /// The facts that are [`Fact::is_aside`]. They explain the others, and a report lists them from
+    /// the start of the run, so a flood of other facts must not evict them. In `entries`, one would
+    /// also split a series of repeats.
     asides: VecDeque<(SimTime, Fact)>,
     asides_seen: usize,
     seen: u64,
