@@ -5,11 +5,10 @@
 //! chunks that snapshots share.
 
 use crate::compact::Chunks;
-use crate::kafka::error::ErrorCode;
 use crate::sim::config::{Config, HistoryDetail};
 use crate::sim::fact::event_batch::EventBatch;
-use crate::sim::fact::{Acknowledged, Consumed, ErrorClass, Flow};
-use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
+use crate::sim::fact::{Acknowledged, Consumed, Flow};
+use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
 use crate::sim::trace::{Trace, TraceStep};
 
@@ -41,45 +40,15 @@ impl Step {
 /// An event that affects a range of consecutive records.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Happened {
-    /// The client wrote the records to a connection.
-    Sent {
-        /// The destination broker.
-        broker: BrokerIndex,
-        /// The attempt number, from 1.
-        attempt: u32,
-    },
     /// A leader appended them.
     Appended {
         /// The offset of the first record.
         base_offset: u64,
     },
-    /// A leader deduplicated them: its log already had them.
-    Recognised {
-        /// The leader.
-        broker: BrokerIndex,
-        /// The offset of the first record.
-        base_offset: u64,
-    },
-    /// The client queued them for a retry after this error.
-    Retried(ErrorCode),
     /// Their callbacks ran without an error.
     Acknowledged(Acknowledged),
-    /// Their callbacks reported an error.
-    Failed(ErrorClass),
-    /// The process exited before they had a delivery result.
-    Abandoned,
-    /// They were truncated from the last log that held them.
-    Truncated {
-        /// The former offset of the first record.
-        from_offset: u64,
-    },
-    /// The application resent a record. The step is about the new record.
-    SentAgain {
-        /// The partition of the original record.
-        partition: PartitionIndex,
-        /// The ordinal of the original record.
-        ordinal: u64,
-    },
+    /// A step that the engine reports as a [`Trace`].
+    Traced(TraceStep),
 }
 
 /// The batch history of all topics whose records are tracked.
@@ -166,29 +135,12 @@ impl Diary {
     }
 
     fn note_trace(&mut self, trace: &Trace) {
-        let happened = match trace.step {
-            TraceStep::Sent { broker, attempt } => Happened::Sent { broker, attempt },
-            TraceStep::Retried { error } => Happened::Retried(error),
-            TraceStep::Failed { error } => Happened::Failed(error),
-            TraceStep::Abandoned => Happened::Abandoned,
-            TraceStep::Truncated { from_offset } => Happened::Truncated { from_offset },
-            TraceStep::Recognised {
-                broker,
-                base_offset,
-            } => Happened::Recognised {
-                broker,
-                base_offset,
-            },
-            TraceStep::SentAgain { partition, ordinal } => {
-                Happened::SentAgain { partition, ordinal }
-            }
-        };
         let step = Step {
             at: trace.at,
             producer: trace.producer,
             first_ordinal: trace.first_ordinal,
             records: trace.records,
-            happened,
+            happened: Happened::Traced(trace.step),
         };
         self.note(trace.partition, step);
     }
@@ -217,12 +169,13 @@ impl Happened {
     /// The order of events that have the same time.
     pub(crate) const fn rank(self) -> u8 {
         match self {
-            Self::SentAgain { .. } => 0,
-            Self::Sent { .. } => 1,
-            Self::Appended { .. } | Self::Recognised { .. } => 2,
-            Self::Truncated { .. } => 3,
-            Self::Retried(_) => 4,
-            Self::Acknowledged(_) | Self::Failed(_) | Self::Abandoned => 5,
+            Self::Traced(TraceStep::SentAgain { .. }) => 0,
+            Self::Traced(TraceStep::Sent { .. }) => 1,
+            Self::Appended { .. } | Self::Traced(TraceStep::Recognised { .. }) => 2,
+            Self::Traced(TraceStep::Truncated { .. }) => 3,
+            Self::Traced(TraceStep::Retried { .. }) => 4,
+            Self::Acknowledged(_)
+            | Self::Traced(TraceStep::Failed { .. } | TraceStep::Abandoned) => 5,
         }
     }
 }

@@ -12,6 +12,7 @@ use crate::sim::config::Config;
 use crate::sim::fact::Consumed;
 use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::SimTime;
+use crate::sim::trace::TraceStep;
 use crate::text::number::plural;
 
 /// The maximum number of a key's records that are listed. The latest are kept.
@@ -204,7 +205,7 @@ fn build_trace(simulation: &Simulation, record: &RecordData, number: usize) -> S
     let is_routine = |step: &Step| {
         matches!(
             step.happened,
-            Happened::Sent { attempt: 1, .. }
+            Happened::Traced(TraceStep::Sent { attempt: 1, .. })
                 | Happened::Appended { .. }
                 | Happened::Acknowledged(_)
         )
@@ -260,13 +261,13 @@ fn outcome_text(steps: &[Step], copies: usize) -> &'static str {
             1 => "acknowledged and present",
             _ => "acknowledged and duplicated",
         }
-    } else if happened(|h| matches!(h, Happened::Failed(_))) {
+    } else if happened(|h| matches!(h, Happened::Traced(TraceStep::Failed { .. }))) {
         if is_present {
             "failed but present"
         } else {
             "failed and absent"
         }
-    } else if happened(|h| matches!(h, Happened::Abandoned)) {
+    } else if happened(|h| matches!(h, Happened::Traced(TraceStep::Abandoned))) {
         if is_present {
             "gone with its process but present"
         } else {
@@ -286,22 +287,22 @@ fn step_text(step: &Step, ordinal: u64, config: &Config) -> String {
         records => format!("record {} of {records} in its batch", position + 1),
     };
     match step.happened {
-        Happened::Sent { broker, attempt } => format!(
+        Happened::Traced(TraceStep::Sent { broker, attempt }) => format!(
             "sent to broker {}, attempt {attempt}, {batch}",
             names::broker(config, broker)
         ),
         Happened::Appended { base_offset } => {
             format!("appended at offset {}", base_offset + position)
         }
-        Happened::Recognised {
+        Happened::Traced(TraceStep::Recognised {
             broker,
             base_offset,
-        } => format!(
+        }) => format!(
             "deduplicated: broker {} already has it at offset {}",
             names::broker(config, broker),
             base_offset + position
         ),
-        Happened::Retried(error) => {
+        Happened::Traced(TraceStep::Retried { error }) => {
             format!("queued for retry: {}", error.name())
         }
         Happened::Acknowledged(ref acked) => format!(
@@ -309,15 +310,17 @@ fn step_text(step: &Step, ordinal: u64, config: &Config) -> String {
             time_text(acked.arrived),
             time_text(acked.answered)
         ),
-        Happened::Failed(error) => format!("failed: the callback received {}", error.name()),
-        Happened::Abandoned => "abandoned when the process exited".to_owned(),
-        Happened::Truncated { from_offset } => {
+        Happened::Traced(TraceStep::Failed { error }) => {
+            format!("failed: the callback received {}", error.name())
+        }
+        Happened::Traced(TraceStep::Abandoned) => "abandoned when the process exited".to_owned(),
+        Happened::Traced(TraceStep::Truncated { from_offset }) => {
             format!(
                 "truncated from the log at offset {}",
                 from_offset + position
             )
         }
-        Happened::SentAgain { partition, ordinal } => format!(
+        Happened::Traced(TraceStep::SentAgain { partition, ordinal }) => format!(
             "application resend of record {ordinal} of {}",
             names::partition(config, partition)
         ),
