@@ -131,6 +131,7 @@ pub fn draw(seed: u64) -> Plan {
             Pace::Quick => 80,
             Pace::Usual => 130,
         },
+        kafka: None,
         cluster,
         topics,
         producers,

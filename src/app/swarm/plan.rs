@@ -18,7 +18,9 @@ pub struct Plan {
     pub seed: u64,
     /// How long the run takes, in seconds of simulated time.
     pub seconds: u64,
-    /// The `[cluster]` table. A first line that sets `kafka` goes into `[scenario]`.
+    /// The brokers' version, unless it is the default.
+    pub kafka: Option<String>,
+    /// The `[cluster]` table.
     pub cluster: String,
     /// `[[topic]]` tables.
     pub topics: Vec<Part>,
@@ -65,10 +67,9 @@ impl Plan {
         let _written = writeln!(text, "duration = \"{}s\"", self.seconds);
         // TOML has no integers beyond 63 bits.
         let seed = self.seed & i64::MAX as u64;
-        let has_version = self.cluster.starts_with("kafka = ");
-        let first_line = self.cluster.find('\n').filter(|_| has_version);
-        let (version, cluster) = self.cluster.split_at(first_line.map_or(0, |end| end + 1));
-        let _written = writeln!(text, "seed = {seed}\n{version}\n[cluster]\n{cluster}");
+        let _written = writeln!(text, "seed = {seed}");
+        text.extend(self.kafka.iter().map(|it| format!("kafka = \"{it}\"\n")));
+        let _written = writeln!(text, "\n[cluster]\n{}", self.cluster);
         for part in self
             .topics
             .iter()
@@ -169,6 +170,7 @@ mod tests {
         Plan {
             seed: 7,
             seconds: 60,
+            kafka: None,
             cluster: "brokers = 3".to_owned(),
             topics: vec![part("t-1")],
             producers: vec![part("p-1"), part("p-2")],

@@ -106,6 +106,7 @@ mod tests {
         Plan {
             seed: 1,
             seconds: 1,
+            kafka: None,
             cluster: String::new(),
             topics: Vec::new(),
             producers: vec![part("one"), part("two")],

@@ -34,8 +34,8 @@ fn older_brokers(rng: &mut Random, world: &World, plan: &mut Plan) {
     } else {
         3
     };
+    plan.kafka = Some(format!("3.{}", rng.between(oldest, 9)));
     let mut lines = Lines::default();
-    lines.text("kafka", format!("3.{}", rng.between(oldest, 9)));
     let kept = plan.cluster.lines();
     kept.filter(|line| !line.starts_with("transaction-version"))
         .for_each(|line| lines.push(line));
