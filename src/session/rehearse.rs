@@ -22,6 +22,11 @@ use crate::sim::time::SimTime;
 use super::Session;
 
 impl Session {
+    /// Whether the run is a rehearsal that has been won.
+    pub(crate) fn is_won(&self) -> bool {
+        matches!(self.verdict(), Verdict::Won { .. })
+    }
+
     /// The rehearsal; `None` if the scenario is not one.
     #[doc(hidden)]
     pub fn rehearsal(&self) -> Option<&Rehearsal> {

@@ -10,7 +10,7 @@ use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::events::message::sentence;
 use crate::os::task::Task;
 use crate::rehearsal::log::Kind;
-use crate::rehearsal::{Mode, Rehearsal, Verdict};
+use crate::rehearsal::{Mode, Rehearsal};
 use crate::scenario::transplant::twist::Twist;
 use crate::scenario::transplant::{Host, Incident, Victims};
 use crate::scenario::{self, Overrides, Problem, Scenario, Source};
@@ -274,7 +274,7 @@ fn check_timeline(session: &Session) -> Result<(), String> {
 fn check_idle(idle: &Session) -> Result<(), String> {
     let rehearsal = idle.rehearsal().ok_or("it is not a rehearsal")?;
     let plan = rehearsal.playbook();
-    match (rehearsal.pages().first(), is_won(idle)) {
+    match (rehearsal.pages().first(), idle.is_won()) {
         (None, _) if !plan.alerts.is_empty() => Err("its fault fires no alert there".to_owned()),
         (Some(page), true) if page.fired < plan.begins => {
             let name = escaped(&plan.alerts[page.alert].name);
@@ -287,7 +287,7 @@ fn check_idle(idle: &Session) -> Result<(), String> {
 
 /// The solution must win.
 fn check_solved(solved: &Session) -> Result<(), String> {
-    if is_won(solved) {
+    if solved.is_won() {
         return Ok(());
     }
     let rehearsal = solved.rehearsal().into_iter();
@@ -352,10 +352,6 @@ fn counted(focus: &Focus, config: &Config) -> Vec<String> {
 fn bad_records(session: &Session) -> u64 {
     let budget = session.debrief().and_then(|it| it.budget);
     budget.map_or(0, |it| it.bad)
-}
-
-fn is_won(session: &Session) -> bool {
-    matches!(session.verdict(), Verdict::Won { .. })
 }
 
 #[cfg(test)]

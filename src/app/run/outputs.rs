@@ -5,7 +5,7 @@ use std::io::BufWriter;
 use std::path::{Path, PathBuf};
 
 use super::RunArgs;
-use crate::app::{refuse, unwritten, unwritten_to};
+use crate::app::{dashboard, refuse, unwritten, unwritten_to};
 use crate::insight::observation::events::message::count;
 use crate::logs::export::Export;
 use crate::os::output::Stream;
@@ -33,8 +33,7 @@ impl<'a> Outputs<'a> {
             Some(path) => Some((path, open_trace(path, args)?)),
             None => None,
         };
-        let exporter = args.serve_metrics.map(Exporter::bind).transpose();
-        let exporter = exporter.map_err(|error| refuse(format!("error: {error}")))?;
+        let exporter = dashboard::serve(args.serve_metrics)?;
         if let Some(exporter) = &exporter {
             print_error(&format!("serving metrics at {}", exporter.url()));
         }

@@ -110,8 +110,7 @@ fn await_lasting_verdict(session: &mut Session) -> Result<(), Interrupted> {
 
     let survey = session.survey();
     let has_fault = survey.is_some_and(|it| it.handover(&[]).has_open_fault());
-    let is_won = matches!(session.verdict(), Verdict::Won { .. });
-    if is_won && has_fault && !(waiting::PREFERRED_LEADERS.until)(session) {
+    if session.is_won() && has_fault && !(waiting::PREFERRED_LEADERS.until)(session) {
         session.wait_until(&waiting::PREFERRED_LEADERS)?;
         await_verdict(session)?;
     }

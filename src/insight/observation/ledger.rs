@@ -70,7 +70,7 @@ impl Default for Records {
 }
 
 /// The outcome of every record of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Ledger {
     entries: Vec<Entry>,
     /// By entry: the updates since the last count.
@@ -98,20 +98,7 @@ pub struct Ledger {
 impl Ledger {
     /// An empty ledger for a run.
     pub fn new(config: &Config) -> Self {
-        let mut ledger = Self {
-            entries: Vec::new(),
-            pending: Vec::new(),
-            last_appends: Vec::new(),
-            records: Vec::new(),
-            changed: Vec::new(),
-            confirmation: Vec::new(),
-            identities: Vec::new(),
-            resent: Resent::default(),
-            sites: Sites::default(),
-            tallies: Vec::new(),
-            total: Tally::default(),
-            sequenced: BTreeMap::new(),
-        };
+        let mut ledger = Self::default();
         for producer in &config.producers {
             ledger.add_producer(&producer.client);
         }

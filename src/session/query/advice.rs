@@ -25,12 +25,8 @@ pub(super) fn unknown(name: &str, known: &[&str]) -> String {
     let is_typo = |it: &&str| strsim::damerau_levenshtein(it, name) <= 2;
     let typo = nearest(name, known.iter().copied()).filter(is_typo);
     let similar = typo.map_or(similar, |it| vec![it]);
-    let names = format!(
-        "`{}`",
-        listed(&similar, "or")
-            .replace(", ", "`, `")
-            .replace(" or ", "` or `")
-    );
+    let quoted: Vec<_> = similar.iter().map(|it| format!("`{it}`")).collect();
+    let names = listed(&quoted.iter().map(String::as_str).collect::<Vec<_>>(), "or");
     if typo.is_some() || most == words.len() && most > 0 {
         return format!("unknown series `{name}`; did you mean {names}?");
     }

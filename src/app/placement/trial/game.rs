@@ -6,7 +6,7 @@
 use super::super::opening::Opening;
 use super::{
     Arranged, Trial, bad_records, check_idle, check_solved, check_timeline, counted,
-    follow_stable_offset, is_won, until_page,
+    follow_stable_offset, until_page,
 };
 use crate::os::task::Task;
 use crate::rehearsal::log::{Kind, Request};
@@ -96,7 +96,7 @@ impl Trial<'_> {
         let won = runs
             .usual
             .iter()
-            .filter(|it| twist.is_decisive && is_won(it));
+            .filter(|it| twist.is_decisive && it.is_won());
         let excused: u32 = won
             .flat_map(|it| it.handover_at_verdict().costs())
             .map(|it| it.points)
@@ -178,7 +178,7 @@ impl Runs {
         let partial = (!partial.is_empty()).then(|| start(&partial));
 
         // A run that wins ends early, and so do the others with it.
-        let wins = |run: Option<_>| run.map_or(Ok(false), |it| finish(it).map(|it| is_won(&it)));
+        let wins = |run: Option<_>| run.map_or(Ok(false), |it| finish(it).map(|it| it.is_won()));
         if wins(trap)? {
             return Err("the action that the complication suggests restores service".to_owned());
         }

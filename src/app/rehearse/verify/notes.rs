@@ -1,7 +1,7 @@
 //! What `--verify` points out about a solution, without failing it.
 
 use crate::os::interrupt::Interrupted;
-use crate::rehearsal::{Mode, Verdict};
+use crate::rehearsal::Mode;
 use crate::scenario::Scenario;
 use crate::session::Session;
 
@@ -10,7 +10,7 @@ pub(super) fn of_solution(
     solved: &Session,
 ) -> Result<Vec<String>, Interrupted> {
     let mut notes = scenario.playbook.undeclared_causes();
-    if matches!(solved.verdict(), Verdict::Won { .. }) {
+    if solved.is_won() {
         let handover = solved.handover_at_verdict();
         notes.extend(
             handover
@@ -21,7 +21,7 @@ pub(super) fn of_solution(
     } else if solved.mode() == Mode::Operator {
         let lines = &scenario.playbook.solution.lines;
         let mut practice = Session::trial(scenario.clone(), Mode::Practice, lines)?;
-        if practice.play(lines).is_ok() && matches!(practice.verdict(), Verdict::Won { .. }) {
+        if practice.play(lines).is_ok() && practice.is_won() {
             notes.push(
                 "it loses in operator mode, where actions take time, but wins in practice mode"
                     .to_owned(),

@@ -270,8 +270,10 @@ fn reads(session: &Session) -> Vec<ScriptLine> {
 
 /// The score of a run that was won.
 fn score(session: &Session) -> Option<u32> {
-    let is_won = matches!(session.verdict(), Verdict::Won { .. });
-    session.debrief().filter(|_| is_won).map(|it| it.score)
+    session
+        .debrief()
+        .filter(|_| session.is_won())
+        .map(|it| it.score)
 }
 
 /// A script's run from `paged`, and its invalid or refused lines.

@@ -75,7 +75,7 @@ pub(crate) struct Percentiles {
 }
 
 /// Histograms of all stages, per producer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Latency {
     /// The stages before [`Stage::Total`], by producer. All further producers share the last set.
     sets: Vec<[Histogram; Stage::Total as usize]>,
@@ -90,13 +90,7 @@ pub struct Latency {
 impl Latency {
     /// Empty histograms for `producers` producers.
     pub fn new(producers: usize) -> Self {
-        let mut latency = Self {
-            sets: Vec::new(),
-            totals: Vec::new(),
-            shared_total: Histogram::default(),
-            by_record: RecordLatencies::default(),
-            window_start: SimTime::ZERO,
-        };
+        let mut latency = Self::default();
         for _ in 0..producers {
             latency.add_producer();
         }

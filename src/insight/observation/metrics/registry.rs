@@ -78,7 +78,7 @@ impl Metric {
 
     /// Whether the value needs only one reading, not an interval.
     pub(crate) fn is_instant(self) -> bool {
-        matches!(self.definition().derivation, Derivation::None)
+        self.definition().is_instant()
     }
 
     /// The full path, such as `producer.trips.record-send-rate`.
