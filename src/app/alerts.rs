@@ -45,7 +45,8 @@ pub(crate) struct AlertsArgs {
     monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Let an incident last at most this long; a rule that needs longer is undecided.
+    /// Extend an incident to at most this long after its fault, but never shorten it; a rule that
+    /// needs longer is undecided.
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = units::duration)]
     max_time: SimSpan,
     /// Override the random seed.

@@ -174,6 +174,17 @@ fn an_incident_runs_long_enough_for_a_slow_rule_unless_max_time_cuts_it() {
 }
 
 #[test]
+fn max_time_does_not_shorten_a_scenario() {
+    let sandbox = sandbox();
+    let rule = "groups: [{name: g, rules: [{alert: Down, expr: up == 0, for: 30s}]}]";
+    sandbox.write("quick.yml", rule);
+    sandbox
+        .run("alerts quick.yml stop.toml --max-time 1s", 0)
+        .has("after 40s");
+    sandbox.run("alerts --help", 0).has("shorten");
+}
+
+#[test]
 fn a_refused_command_excuses_a_silent_rule_only_if_no_fault_was_applied() {
     let sandbox = sandbox();
     let rule = "groups: [{name: g, rules: [{alert: Never, expr: up == 2}]}]";
