@@ -30,7 +30,6 @@ use crate::compact::Sort;
 use crate::insight::observation::events::kind::kind_name;
 use crate::insight::observation::events::log::Row;
 use crate::insight::observation::events::message::sentence;
-use crate::insight::observation::ledger::LedgerField;
 use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::latency::Stage;
 use crate::insight::observation::metrics::registry::Scope;
@@ -181,16 +180,16 @@ fn totals(session: &Session, summary: &RunSummary, has_real_clients: bool) -> To
     let unsent = ledger::unsent(simulation);
     Totals {
         refusals,
-        records_sent: account.field(LedgerField::Sent),
-        records_acked: account.field(LedgerField::Acked),
-        records_failed: account.field(LedgerField::Failed),
-        records_failed_present: account.field(LedgerField::FailedPresent),
-        records_refused: account.field(LedgerField::Refused),
-        records_abandoned: account.field(LedgerField::Abandoned),
-        records_under_way: account.field(LedgerField::UnderWay),
-        records_lost_acknowledged: account.field(LedgerField::LostAcknowledged),
-        records_duplicated: account.field(LedgerField::Duplicated),
-        records_reordered: account.field(LedgerField::Reordered),
+        records_sent: account.sent,
+        records_acked: account.tally.acknowledged(),
+        records_failed: account.tally.failed(),
+        records_failed_present: account.tally.failed_present,
+        records_refused: account.tally.refused,
+        records_abandoned: account.tally.abandoned(),
+        records_under_way: account.under_way,
+        records_lost_acknowledged: account.tally.acknowledged_lost,
+        records_duplicated: account.tally.duplicated,
+        records_reordered: account.tally.reordered,
         records_aborted_acknowledged: session.insight().aborted().total(),
         records_late: summary.services.iter().map(|it| it.late.records).sum(),
         records_unsent: unsent.total(),

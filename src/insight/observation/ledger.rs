@@ -42,8 +42,8 @@ use crate::sim::{Cuts, Simulation, Sparse, cache};
 pub(crate) use aborted::Aborted;
 pub use audit::Audit;
 pub use cause::DuplicateCause;
+pub(crate) use tally::Account;
 pub use tally::Tally;
-pub(crate) use tally::{Account, LedgerField};
 
 use cause::Identity;
 use entry::{Confirmation, Entry};

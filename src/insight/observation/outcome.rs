@@ -3,7 +3,6 @@
 
 use strum::VariantArray;
 
-use crate::insight::observation::ledger::LedgerField;
 use crate::insight::observation::measure::Measure;
 use crate::text::strings::{listed, nearest};
 
@@ -34,30 +33,31 @@ pub(crate) enum RecordOutcome {
 pub(crate) struct Terms {
     /// Follows a count: "3 acknowledged but lost".
     pub(crate) description: &'static str,
-    pub(crate) ledger: Option<LedgerField>,
+    /// The name of its count after `ledger.` in a metric path.
+    pub(crate) ledger: Option<&'static str>,
     pub(in crate::insight) measure: Option<Measure>,
 }
 
 impl RecordOutcome {
     #[rustfmt::skip]
     pub(crate) fn terms(self) -> Terms {
-        use {LedgerField as L, Measure as M};
+        use Measure as M;
         let row = |description, ledger, measure| Terms { description, ledger, measure };
         match self {
             Self::AcknowledgedLoss =>
-                row("acknowledged but lost", Some(L::LostAcknowledged), Some(M::Lost)),
-            Self::Duplicate => row("duplicated", Some(L::Duplicated), Some(M::Duplicated)),
-            Self::Reorder => row("reordered", Some(L::Reordered), Some(M::Reordered)),
+                row("acknowledged but lost", Some("records-lost-acknowledged"), Some(M::Lost)),
+            Self::Duplicate => row("duplicated", Some("records-duplicated"), Some(M::Duplicated)),
+            Self::Reorder => row("reordered", Some("records-reordered"), Some(M::Reordered)),
             Self::SplitKey => row("split keys", None, Some(M::SplitKeys)),
             Self::OutOfOrderRead => row("read out of order", None, Some(M::OutOfOrder)),
-            Self::FailedPresent => row("failed but written", Some(L::FailedPresent), None),
+            Self::FailedPresent => row("failed but written", Some("records-failed-present"), None),
             Self::Unwritten => row("sent but never written", None, None),
             Self::OpenTransaction => row("left in an open transaction", None, None),
             Self::Aborted => row("aborted", None, Some(M::Aborted)),
             Self::Repeat => row("stored again with the same key and value", None, None),
-            Self::Failed => row("failed", Some(L::Failed), Some(M::Failed)),
-            Self::Refused => row("refused and dropped", Some(L::Refused), Some(M::Dropped)),
-            Self::Abandoned => row("abandoned", Some(L::Abandoned), Some(M::Abandoned)),
+            Self::Failed => row("failed", Some("records-failed"), Some(M::Failed)),
+            Self::Refused => row("refused and dropped", Some("records-refused"), Some(M::Dropped)),
+            Self::Abandoned => row("abandoned", Some("records-abandoned"), Some(M::Abandoned)),
         }
     }
 
@@ -78,7 +78,7 @@ impl RecordOutcome {
         let terms = self.terms();
         let all = [
             Some(self.keyword()),
-            terms.ledger.map(LedgerField::name),
+            terms.ledger,
             terms.measure.map(Measure::label),
             terms.measure.map(Measure::key),
         ];
@@ -125,11 +125,7 @@ impl RecordOutcome {
             "kdrill-aborts" => vec![Self::Aborted],
             // The ledger also counts the parts of an outcome, such as `records-failed-absent`.
             _ => {
-                let is_part = |it: &Self| {
-                    it.terms()
-                        .ledger
-                        .is_some_and(|it| name.starts_with(it.name()))
-                };
+                let is_part = |it: &Self| it.terms().ledger.is_some_and(|it| name.starts_with(it));
                 Vec::from_iter(Self::VARIANTS.iter().copied().find(is_part))
             }
         }

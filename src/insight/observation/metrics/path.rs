@@ -339,7 +339,7 @@ fn find(kind: &str, metrics: impl Iterator<Item = Metric> + Clone, name: &str) -
 
 /// [`find`] for a count of the ledger, by any spelling of its record outcome.
 fn ledger(metrics: impl Iterator<Item = Metric> + Clone, name: &str) -> Resolved {
-    let field = |outcome: RecordOutcome| Some(outcome.terms().ledger?.name());
+    let field = |outcome: RecordOutcome| outcome.terms().ledger;
     let outcome = RecordOutcome::named(name);
     find("ledger", metrics, outcome.and_then(field).unwrap_or(name)).map_err(|mut problem| {
         let is_typo = |near: &String| strsim::osa_distance(near, name) == 1;
