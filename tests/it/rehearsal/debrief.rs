@@ -325,7 +325,7 @@ fn the_comparison_says_which_records_it_counts_as_late() {
         ("", "the scenario has no objective"),
         (
             "objective = { share = '99%', within = '30s' }",
-            "only records acknowledged after over 30s",
+            "only acknowledgements slower than 30s",
         ),
     ] {
         let text = NIGHT.replace("[rehearsal]", &format!("[rehearsal]\n{objective}"));
