@@ -1,9 +1,8 @@
 //! Sorting and ordered collections that compile to little code.
 //!
-//! The standard library generates about 8 KB of machine code for every call of `sort_by` or
-//! `collect` into a `BTreeMap`, and about as much for every combination of key and value types.
-//! kdrill has hundreds of each, which would lengthen every build. Hot loops keep the standard
-//! sorts.
+//! The standard library generates a B-tree for each combination of key and value types, and a sort
+//! for each comparison. kdrill has hundreds of both. The B-trees alone would add 7% to its machine
+//! code, whose generation is most of a first build. Hot loops keep the standard sorts.
 
 mod chunks;
 mod map;

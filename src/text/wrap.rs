@@ -1,8 +1,7 @@
 //! Word wrapping by display width. Lines break at spaces, never at hyphens in metric names.
 //!
 //! [`lines`] runs in every frame of the dashboard, so it calls `textwrap` only to break a word.
-//! Its own first fit takes 4.5% of the instructions of a `full-buffer` frame with the producer
-//! preset, and `textwrap`, which takes several times as many, would slow frames by more than 3%.
+//! Wrapping all text with `textwrap` costs a `full-buffer` frame up to 17% more instructions.
 
 use std::ops::Range;
 

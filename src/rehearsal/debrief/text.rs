@@ -225,9 +225,9 @@ fn comparison(debrief: &Debrief, page: &mut Page) {
     page.table(&rows);
     page.paragraph("Recovery counts from the page, and records up to each run's result.");
     let late = match debrief.objective.map(show_duration) {
-        Some(within) => format!(
-            "Unlike the summary, Late counts only acknowledgements slower than {within}."
-        ),
+        Some(within) => {
+            format!("Unlike the summary, Late counts only acknowledgements slower than {within}.")
+        }
         None => "Late is always 0, because the scenario has no objective.".to_owned(),
     };
     page.paragraph(&late);

@@ -1,8 +1,8 @@
 //! Pane borders and titles of the terminal UI. Adjacent panes share a border, so all borders are
 //! drawn as one grid with proper junctions, and titles on top.
 //!
-//! ratatui's `Block::merge_borders` joins only Unicode's box characters. In ASCII, a pane's `|` or
-//! `-` would overwrite the `+` where its neighbour meets it.
+//! ratatui's `Block::merge_borders` parses the glyph in every border cell, which costs a
+//! `full-buffer` frame 6 to 29% more instructions. It also joins only Unicode's box characters.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
