@@ -1,8 +1,8 @@
 //! An HDR histogram with two significant digits, the layout that librdkafka's statistics use.
 //!
-//! The `hdrhistogram` crate gives the same quantiles, which a test checks. But it stores every bucket
-//! from zero on, and not only the range in use. With it, `full-buffer` takes 4% more instructions,
-//! and the benchmarks' medium fleet 9% more memory.
+//! The `hdrhistogram` crate gives the same quantiles, which a test checks. But it stores every
+//! bucket from zero on, and not only the range in use. With it, `full-buffer` takes 4% more
+//! instructions, and the benchmarks' medium fleet 9% more memory.
 
 use std::ops::Range;
 

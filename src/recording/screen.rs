@@ -1,9 +1,9 @@
 //! Encodes the difference between two dashboard frames as terminal output, for the asciicast files
 //! of `kdrill record`.
 //!
-//! ratatui finds the changed cells. Its `CrosstermBackend` would write them as fast, but the demo of
-//! `acks-1-loss` would be 12% larger. It also turns the 16 basic colours into 256-colour codes, and
-//! makes the file depend on `NO_COLOR`.
+//! ratatui finds the changed cells. Its `CrosstermBackend` would write them as fast, but the demo
+//! of `acks-1-loss` would be 12% larger. It also turns the 16 basic colours into 256-colour codes,
+//! and makes the file depend on `NO_COLOR`.
 
 use std::fmt::Write;
 
