@@ -22,6 +22,24 @@ impl Session {
         self.command_log().schedule()
     }
 
+    /// The number of commands that the engine has refused so far.
+    pub(crate) fn refusal_count(&self) -> usize {
+        self.insight.commands.refusals.len()
+    }
+
+    /// Why the engine refused all commands of the last typed operation, if it did so after its
+    /// first `earlier` refusals.
+    pub(crate) fn refusal_of_last_typed(&self, earlier: usize) -> Option<&str> {
+        let typed = self.journal()[..self.given].last()?;
+        let refusals = self.insight.commands.refusals.get(earlier..)?;
+        let reasons = typed.operation.commands.iter().map(|command| {
+            let mut refusals = refusals.iter().filter(|it| it.at == typed.at);
+            let refusal = refusals.find(|it| it.operation.commands.contains(command))?;
+            Some(refusal.reason.as_str())
+        });
+        reasons.reduce(|first, next| next.and(first))?
+    }
+
     /// Whether a typed command takes effect at this time.
     pub(crate) fn has_typed_at(&self, at: SimTime) -> bool {
         self.journal().iter().any(|it| it.at == at)

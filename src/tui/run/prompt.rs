@@ -205,6 +205,7 @@ fn follow_logs(run: &mut Run, command: LogsCommand) -> String {
 
 /// Hands an input to the session, and returns what to show.
 fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, Problem> {
+    let refusals = run.session.refusal_count();
     let result = run.session.command(text);
     // Process the command's immediate events, so that they show in a paused run too.
     move_session(run, |session| {
@@ -227,7 +228,11 @@ fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, Problem> {
         (Ok(output), _) if output.is_empty() && text.contains('|') && !text.contains('>') => {
             Msg::Answered(Ok("no output".to_owned()))
         }
-        (Ok(text), _) if run.session.has_confirmed() => Msg::Answered(Ok(text)),
+        // The confirmation was written before the engine tried the command.
+        (Ok(text), _) if run.session.has_confirmed() => {
+            let reason = run.session.refusal_of_last_typed(refusals);
+            Msg::Answered(Ok(reason.map_or(text, |it| format!("no effect: {it}"))))
+        }
         (Ok(output), _) => Msg::Printed(output),
     })
 }

@@ -218,6 +218,23 @@ fn a_command_in_a_paused_run_is_seen_at_once() {
 }
 
 #[test]
+fn a_command_that_the_engine_refuses_is_not_confirmed() {
+    Stage::new("ten-quiet-producers", MEDIUM)
+        .at(2.0)
+        .type_in(":broker start 1")
+        .press(&[ENTER])
+        .shows("no effect: the broker is already running")
+        .type_in(":broker resume 1")
+        .press(&[ENTER])
+        .shows("no effect: the broker is not paused")
+        .type_in(":broker pause 1")
+        .press(&[ENTER])
+        .type_in(":broker resume 1")
+        .press(&[ENTER])
+        .shows("✓ broker 1 resumed");
+}
+
+#[test]
 fn a_tool_runs_without_its_sh_suffix_and_can_be_piped_through_grep() {
     Stage::new("hot-key", MEDIUM)
         .type_in(":kafka-topics --describe | grep 'Leader: 2'")
