@@ -111,6 +111,11 @@ impl Listeners {
         Self(external)
     }
 
+    /// The port of the first listener with this protocol.
+    pub(crate) fn port_for(&self, protocol: SecurityProtocol) -> Option<u16> {
+        self.0.iter().find(|it| it.protocol == Some(protocol))?.port
+    }
+
     /// A client reaches the listener on its bootstrap port. Without one, it is assumed to reach a
     /// listener with its own protocol if there is any, and otherwise the first.
     pub(crate) fn mismatch(&self, transport: ClientTransport) -> Option<Mismatch> {

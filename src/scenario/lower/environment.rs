@@ -181,19 +181,26 @@ pub(super) fn default_acls(world: &mut World<'_>, root: Fields<'_>, config: &mut
 pub(super) fn check_protocols(world: &mut World<'_>, root: Fields<'_>, config: &Config) {
     let found = ClientIndex::all(config).find_map(|client| {
         let transport = config.transport(client);
-        let mut brokers = config.brokers.iter();
-        let mismatch = brokers.find_map(|it| it.settings.listeners.mismatch(transport))?;
-        Some((client, mismatch.client, mismatch.listener))
+        config.brokers.iter().find_map(|broker| {
+            let listeners = &broker.settings.listeners;
+            let mismatch = listeners.mismatch(transport)?;
+            let port = listeners.port_for(mismatch.client);
+            Some((client, mismatch.client, mismatch.listener, port))
+        })
     });
-    let Some((client, own, listener)) = found else {
+    let Some((client, own, listener, port)) = found else {
         return;
     };
     let note = Problem::new(format!(
         "`{}` cannot connect: its security.protocol is {own}, but the listener's is {listener}",
         client_name(client, config)
     ));
-    let hint =
-        format!("unless that is the incident, set config.security.protocol = \"{listener}\"");
+    // Another port keeps the client's encryption and authentication.
+    let fix = match port {
+        Some(port) => format!("use port {port} in bootstrap.servers"),
+        None => format!("set config.security.protocol = \"{listener}\""),
+    };
+    let hint = format!("unless that is the incident, {fix}");
     world
         .diagnostics
         .note(note.at(root.span_of("cluster"), "").hint(hint));

@@ -234,3 +234,24 @@ fn a_comment_after_a_value_is_named_as_the_mistake() {
         .run("new --describe server.properties", 0)
         .has("a comment needs its own line");
 }
+
+#[test]
+fn a_protocol_mismatch_is_answered_with_a_suitable_port_before_a_weaker_protocol() {
+    let sandbox = Sandbox::empty();
+    for (listeners, hint) in [
+        ("PLAINTEXT://:9092,SSL://:9094", "use port 9094"),
+        ("PLAINTEXT://:9092", "security.protocol = \"PLAINTEXT\""),
+    ] {
+        let text = format!(
+            "scenario.duration = '1s'
+             cluster = {{ brokers = 1, config.listeners = '{listeners}' }}
+             topic = [{{ name = 'orders' }}]
+             [[producer]]
+             name = 'shop'
+             load = [{{ topic = 'orders', rate = 1, value.bytes = 100 }}]
+             config = {{ bootstrap.servers = 'kafka-1:9092', security.protocol = 'SSL' }}"
+        );
+        sandbox.write("tls.toml", text);
+        sandbox.run("check tls.toml", 0).has(hint);
+    }
+}
