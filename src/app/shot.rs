@@ -66,7 +66,7 @@ pub(crate) struct ShotArgs {
     /// default.
     #[arg(long, value_name = "TIME", value_parser = at, display_order = 0)]
     at: Option<At>,
-    /// Expand one pane to full screen.
+    /// Expand one pane to full screen. It keeps a view that the scenario has chosen.
     #[arg(long, value_name = "NAME", value_parser = pane(), display_order = 1)]
     pane: Option<(Pane, Option<View>)>,
     /// Output format; by default taken from the file extension, or txt without a file.
