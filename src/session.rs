@@ -43,6 +43,7 @@ pub(crate) mod spec;
 mod trial;
 pub(crate) mod undo;
 pub(crate) mod until;
+pub(crate) mod verdict;
 pub(crate) mod what_if;
 
 use std::any::Any;
@@ -116,6 +117,10 @@ pub struct Session {
     /// Requested metrics, which are sampled again after a rewind.
     tracked: Vec<Metric>,
     is_finished: bool,
+    /// Whether its limits are judged only on the run as written, as in a replay.
+    is_judged_as_written: bool,
+    /// The longer run that has tested the limits of this finished one.
+    continued: Option<Box<Self>>,
     /// For a changed lesson, the finished run of the unchanged one, once it has been played.
     unchanged: Option<Box<Self>>,
     /// A run that the dashboard draws with this one, as the state before a change.
@@ -172,6 +177,8 @@ impl Session {
             known: Known::default(),
             tracked: Vec::new(),
             is_finished: false,
+            is_judged_as_written: false,
+            continued: None,
             unchanged: None,
             before: None,
             trials: None,
@@ -351,17 +358,23 @@ impl Session {
         self.advance_to(self.next_at(), u64::MAX)
     }
 
-    /// Finishes the run, and judges the expectations that are still open.
+    /// Finishes the run, and judges the expectations that are still open. To decide a limit, it may
+    /// continue a copy of the run, or repeat the run with its faults at other instants.
     pub fn finish(&mut self) {
         if !self.is_finished {
             self.is_finished = true;
-            let conclusion = self.settled_conclusion();
+            let (conclusion, continued) = self.settled_conclusion().unzip();
+            let unfinished = conclusion.is_none().then(|| self.continuable());
             let contents = self
                 .real_clients
                 .as_ref()
                 .and_then(|it| it.contents.as_ref());
             self.insight
                 .finish_with(&self.simulation, contents, conclusion);
+            self.continued = continued.flatten();
+            if let Some(unfinished) = unfinished {
+                self.test_limits(unfinished);
+            }
             self.narrator.fire_due(self.simulation.now());
             if let Some(rehearsal) = &mut self.rehearsal {
                 rehearsal.conclude(self.spec.attempt.log.entries(), self.simulation.now());

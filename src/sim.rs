@@ -38,10 +38,11 @@ pub(crate) mod tracking;
 pub mod view;
 pub(crate) mod workload;
 
+#[doc(hidden)]
+pub(crate) use cluster::RETENTION_DELAY;
 pub(crate) use producer::long_queue::LongQueue;
 pub(crate) use runtime::cache;
 pub(crate) use runtime::output::Cuts;
 pub(crate) use runtime::sparse::Sparse;
-#[doc(hidden)]
 pub use simulation::Simulation;
 pub use simulation::{Advance, Progress};

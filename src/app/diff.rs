@@ -141,7 +141,7 @@ fn report(args: &DiffArgs, a: Scenario, b: Scenario) -> Result<Exit, Exit> {
     });
     let [a, b] = [&pair.a, &pair.b];
     let mut changes = changes(&before, &after);
-    let mut caveats = runs.map(|(run, it)| run.untested_caveats(&it.triage));
+    let mut caveats = [a, b].map(Session::caveats);
     caveats[0].extend(consumers::later_starts(a, b));
     caveats[1].extend(consumers::later_starts(b, a));
     let is_sizing = a.scenario().config.brokers.len() != b.scenario().config.brokers.len();

@@ -9,9 +9,7 @@ use crate::insight::measurement::ending::{self, Ending};
 use crate::insight::measurement::trend::Calm;
 use crate::insight::observation::real_clients::Contents;
 use crate::insight::verdict::expect::judge::Judge;
-use crate::insight::verdict::expect::judge::blind_spots::Circumstances;
 use crate::sim::Simulation;
-use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::SimTime;
 
 /// The measurements that exist only at the end of a run.
@@ -59,21 +57,7 @@ impl Insight {
         }
 
         self.with_judge(simulation, contents, |judge, records, insight| {
-            let stops_broker = |step: &Command| {
-                matches!(
-                    step,
-                    Command::Broker(_, BrokerFault::Kill { .. } | BrokerFault::Stop)
-                        | Command::RestartBroker(_)
-                        | Command::RestartInTurn(_)
-                )
-            };
-            let circumstances = Circumstances {
-                ending: &insight.ending(simulation),
-                has_stopped_broker: insight
-                    .applied_commands()
-                    .any(|(_, step)| stops_broker(step)),
-            };
-            judge.finish(records, &insight.monitor, circumstances);
+            judge.finish(records, &insight.monitor, &insight.ending(simulation));
         });
     }
 
@@ -95,6 +79,16 @@ impl Insight {
                 .close_open_windows(&self.sampler, simulation.now());
         }
         self.audit = self.ledger.audit(simulation);
+    }
+
+    pub(crate) const fn judge_mut(&mut self) -> &mut Judge {
+        &mut self.judge
+    }
+
+    /// Whether the expectation with this index would fail if the run ended now, and not merely for
+    /// records that still wait.
+    pub(crate) fn is_broken(&self, index: usize, simulation: &Simulation) -> bool {
+        self.judge.is_broken(index, self.records(simulation, None))
     }
 
     pub(crate) fn conclusion(&self) -> Conclusion {

@@ -172,11 +172,6 @@ impl Insight {
         self.judge.limit_reached()
     }
 
-    /// Whether the expectation with this index has `from`, although only its last sample counts.
-    pub(crate) fn ignores_from(&self, index: usize) -> bool {
-        self.judge.ignores_from(index)
-    }
-
     /// The records for which a producer's application got an exception, by error class.
     pub fn errors(&self, producer: ProducerIndex) -> &BTreeMap<ErrorClass, u64> {
         const NONE: &BTreeMap<ErrorClass, u64> = &BTreeMap::new();

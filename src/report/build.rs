@@ -38,6 +38,7 @@ use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::judge::Outcome;
+use crate::insight::verdict::expect::judge::overruling::Ground;
 use crate::session::Session;
 use crate::sim::fact::Precedence;
 use crate::sim::ids::{BrokerIndex, ConsumerIndex, GroupIndex, ProducerIndex};
@@ -91,7 +92,8 @@ impl Report {
         let real_clients = RealClients::of(session);
         let is_served = real_clients.is_some();
         let diagnoses = findings.diagnoses.iter();
-        let caveats = findings.outlook.caveats(session).into_iter();
+        let caveats = session.caveats().into_iter();
+        let command_line = CommandLine::of(session);
         Self {
             format: FORMAT,
             scenario: session.scenario().name.clone(),
@@ -113,7 +115,7 @@ impl Report {
                 .map(|group| of_group(session, group))
                 .collect(),
             transactions: transactions(session),
-            expectations: expectations(session),
+            expectations: expectations(session, &command_line),
             warnings: Warned::all(session, &findings),
             happenings: happenings(session),
             series: match format {
@@ -135,7 +137,7 @@ impl Report {
             outlook: outlook::sentences(&findings.outlook, session),
             caveats: caveats.chain(session.lesson_caveat()).collect(),
             is_strict: false,
-            command_line: CommandLine::of(session),
+            command_line,
             now: session.now(),
             findings,
         }
@@ -387,7 +389,12 @@ fn of_group(session: &Session, group: GroupIndex) -> (String, ConsumerSummary) {
     (names::group(config, group).to_owned(), summary)
 }
 
-fn expectations(session: &Session) -> Vec<Expected> {
+fn expectations(session: &Session, command_line: &CommandLine) -> Vec<Expected> {
+    let replay = |ground: &Ground| match *ground {
+        Ground::Continued(end) => Some(command_line.until(end)),
+        Ground::Moved(shift) => Some(command_line.with_sets(&session.shift_overrides(shift)?)),
+        Ground::Untested(_) | Ground::Doubt => None,
+    };
     let all = session.insight().judgements().iter().map(|judgement| {
         let held = match judgement.outcome {
             Outcome::Held => Some(true),
@@ -402,6 +409,8 @@ fn expectations(session: &Session) -> Vec<Expected> {
                 held,
                 observed: judgement.plain.as_ref().unwrap_or(description).clone(),
                 description: description.clone(),
+                replay: judgement.ground.as_ref().and_then(replay),
+                circumstance: judgement.ground.as_ref().and_then(Ground::circumstance),
             },
         }
     });

@@ -4,10 +4,6 @@ use super::Report;
 use super::seeds::Seeds;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::insight::verdict::expect::judge::Outcome;
-use crate::text::strings::append;
-
-/// The seeds that a caveat suggests. They miss a harm that every fifth run has once in 87 times.
-const SUGGESTED_SEEDS: u32 = 20;
 
 impl Report {
     /// Makes it the report of a check, with `--strict` or `--seeds`.
@@ -44,7 +40,7 @@ impl Report {
 
     /// An error message for each caveat that fails the run.
     pub(crate) fn strict_failures(&self) -> impl Iterator<Item = String> {
-        let caveats = self.shown_caveats().filter(|_| self.is_strict);
+        let caveats = self.caveats.iter().filter(|_| self.is_strict);
         caveats.map(|it| format!("error: --strict fails on a caveat: {}", it.text()))
     }
 
@@ -62,16 +58,5 @@ impl Report {
                 .into_iter()
                 .flatten(),
         )
-    }
-
-    /// The caveats. One about a pass by chance has the command that tries more seeds.
-    pub(super) fn shown_caveats(&self) -> impl Iterator<Item = Caveat> {
-        self.caveats.iter().cloned().map(|mut caveat| {
-            if caveat.kind == CaveatKind::WeakAcks && self.seeds.is_none() {
-                let command = self.command_line.with_seeds(SUGGESTED_SEEDS);
-                append(&mut caveat.detail, format_args!(", or run `{command}`"));
-            }
-            caveat
-        })
     }
 }

@@ -15,7 +15,7 @@ use crate::scenario::Source;
 use crate::scenario::document::Document;
 use crate::scenario::secrets::redact_override;
 use crate::session::Session;
-use crate::sim::time::SimSpan;
+use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, escaped};
 
 /// The most rows of a table, unless there are more kinds of new harm.
@@ -293,8 +293,8 @@ fn set_argument(set: &str) -> String {
 pub(super) struct CommandLine {
     /// `kdrill` and the scenario, escaped; `None` if that has no file or name.
     start: Option<String>,
-    /// `--seed` and `--until`.
-    options: Vec<String>,
+    seed: Option<u64>,
+    until: Option<SimTime>,
     overrides: Vec<String>,
     document: Arc<Document>,
 }
@@ -314,14 +314,12 @@ impl CommandLine {
             }
         };
 
-        let mut options = Vec::from_iter(origin.overrides.seed.map(|it| format!("--seed {it}")));
-        if origin.overrides.until.is_some() || !session.is_over() {
-            options.push(format!("--until {}s", session.now().as_seconds()));
-        }
+        let has_until = origin.overrides.until.is_some() || !session.is_over();
         let overrides = origin.overrides.set.iter();
         Self {
             start: Some(format!("kdrill {}", escaped(&scenario))),
-            options,
+            seed: origin.overrides.seed,
+            until: has_until.then(|| session.now()),
             overrides: overrides.map(|it| redact_override(it)).collect(),
             document,
         }
@@ -334,7 +332,8 @@ impl CommandLine {
             .as_deref()
             .unwrap_or("kdrill [the same arguments]");
         let mut words = vec![start.to_owned()];
-        words.extend_from_slice(&self.options);
+        words.extend(self.seed.map(|it| format!("--seed {it}")));
+        words.extend(self.until.map(|it| format!("--until {}s", it.as_seconds())));
         words.extend(overrides.map(set_argument));
         words.join(" ")
     }
@@ -348,8 +347,16 @@ impl CommandLine {
         self.start.is_some().then(|| self.text())
     }
 
-    pub(super) fn with_seeds(&self, seeds: u32) -> String {
-        format!("{} --seeds {seeds}", self.text())
+    /// The command that repeats the run with these further values of `--set`.
+    pub(super) fn with_sets(&self, sets: &[String]) -> String {
+        self.with_overrides(self.overrides.iter().chain(sets).map(String::as_str))
+    }
+
+    /// The command that repeats the run, and goes on until `end`.
+    pub(super) fn until(&self, end: SimTime) -> String {
+        let mut longer = self.clone();
+        longer.until = Some(end);
+        longer.text()
     }
 
     /// The command that runs the scenario with a fix, without the overrides that the fix replaces.

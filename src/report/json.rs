@@ -24,8 +24,8 @@ struct Run<'a> {
     replays: Value,
     #[serde(skip_serializing_if = "Option::is_none")]
     outlook: Option<Value>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    caveats: Vec<Caveat>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    caveats: &'a [Caveat],
     #[serde(skip_serializing_if = "Option::is_none")]
     failed_by_strict: Option<bool>,
 }
@@ -81,7 +81,7 @@ impl<'a> Run<'a> {
                 "problems": symptoms.collect::<Vec<_>>(),
             }),
             outlook: outlook::json(&findings.outlook),
-            caveats: report.shown_caveats().collect(),
+            caveats: &report.caveats,
             failed_by_strict: report.is_strict.then(|| report.fails_by_caveats()),
         }
     }

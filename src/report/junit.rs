@@ -57,7 +57,7 @@ fn of_run(report: &Report) -> TestSuite {
     if let Some(seeds) = &report.seeds {
         suite.add_test_case(case("every seed", of_seeds(seeds, report.seed)));
     }
-    for caveat in report.shown_caveats() {
+    for caveat in &report.caveats {
         match caveat.kind {
             _ if report.is_strict => {
                 suite.add_test_case(case(&caveat.summary, failure(&caveat.detail)))
@@ -123,8 +123,9 @@ fn status(expected: &Expected) -> TestCaseStatus {
     let mut status = TestCaseStatus::non_success(kind);
     let (summary, diff) = expected.summary_and_diff();
     status.set_message(summary).set_type(expected.word());
-    if !diff.is_empty() {
-        status.set_description(diff);
+    let description = expected.replay.as_deref().unwrap_or(diff);
+    if !description.is_empty() {
+        status.set_description(description);
     }
     status
 }

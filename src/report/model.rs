@@ -440,6 +440,13 @@ pub struct Expected {
     pub observed: String,
     /// The same as the text report words it.
     pub description: String,
+    /// If it held in this run but not in a longer one or with the fault moved: the command for that
+    /// run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replay: Option<String>,
+    /// How that run differs, such as "with the fault 0.2 s later".
+    #[serde(skip)]
+    pub(super) circumstance: Option<String>,
 }
 
 impl Expected {
@@ -450,6 +457,8 @@ impl Expected {
             held,
             description: observed.clone(),
             observed,
+            replay: None,
+            circumstance: None,
         }
     }
 

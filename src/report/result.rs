@@ -192,11 +192,14 @@ fn unmet(report: &Report) -> Option<String> {
         .into_iter()
         .find_map(|(held, word)| {
             let mut unmet = report.expectations.iter().filter(|it| it.held == held);
-            let name = escaped(&unmet.next()?.name);
+            let first = unmet.next()?;
+            let name = escaped(&first.name);
+            let circumstance = first.circumstance.as_ref().map(|it| format!(" ({it})"));
             let number = unmet.count() + 1;
             let all = count(total, "expectation");
             Some(format!(
-                "{number} of {all} {word}: \"{name}\"{}",
+                "{number} of {all} {word}: \"{name}\"{}{}",
+                circumstance.unwrap_or_default(),
                 if number > 1 { " and more" } else { "" }
             ))
         })

@@ -22,9 +22,9 @@ pub(crate) struct Seeds {
     pub(crate) replay: Option<String>,
     /// Whether no load sends at random times, so that a fault meets the same instant in each run.
     pub(crate) is_evenly_paced: bool,
-    /// The first seed with each combination of caveats, among those that held.
+    /// The first seed that held with a caveat.
     #[serde(skip)]
-    pub(crate) by_caveats: Vec<u64>,
+    pub(crate) with_caveat: Option<u64>,
 }
 
 impl Seeds {
@@ -41,13 +41,11 @@ impl Seeds {
         self.worst().0
     }
 
-    /// The seeds that decide a check, in the order in which to try them for its report.
-    pub(crate) fn deciding(&self, is_strict: bool) -> Vec<u64> {
-        match self.worst() {
-            (_, &[first, ..]) => vec![first],
-            _ if is_strict => self.by_caveats.clone(),
-            _ => vec![self.first],
-        }
+    /// The seed that decides a check, and that its report describes.
+    pub(crate) fn deciding(&self, is_strict: bool) -> u64 {
+        let worst = self.worst().1.first().copied();
+        let strict = self.with_caveat.filter(|_| is_strict);
+        worst.or(strict).unwrap_or(self.first)
     }
 
     /// A sentence without its full stop.

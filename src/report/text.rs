@@ -133,7 +133,7 @@ fn one(text: &mut String, report: &Report, presentation: Presentation) {
     if !report.caveats.is_empty() {
         text.push_str("\nCaveats\n");
     }
-    for caveat in report.shown_caveats() {
+    for caveat in &report.caveats {
         line(text, "  - ", &caveat.text());
     }
 
@@ -346,6 +346,10 @@ fn expectation(text: &mut String, expected: &Expected) {
     line(text, &indent, &format!("observed: {}", escaped(summary)));
     for row in diff.lines() {
         let _written = writeln!(text, "{indent}{}", escaped(row));
+    }
+    if let Some(command) = &expected.replay {
+        let command = wrapped_command(command, indent.len());
+        append(text, format_args!("{command}\n"));
     }
 }
 

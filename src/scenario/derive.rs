@@ -7,6 +7,7 @@ use super::sources::Sources;
 use super::{Clients, Overrides, Problems, Scenario, Source, key_tracking, open_with};
 use crate::command::Names;
 use crate::insight::verdict::caveat::Caveat;
+use crate::insight::verdict::expect::expectation::{Check, Expectation};
 use crate::sim::command::operation::Operation;
 use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::config::{Config, HistoryDetail, Peer};
@@ -47,7 +48,15 @@ impl Scenario {
         self.notes.iter().filter(|note| !note.is_routine)
     }
 
+    /// If none of the user's expectations applies, each stays as an inconclusive one.
     pub(crate) fn with_caveats(mut self, caveats: &[Caveat]) -> Self {
+        if self.expectations.is_empty() {
+            let left_out = caveats.iter().filter_map(|it| {
+                let check = Check::LeftOut(it.detail.clone());
+                Some(Expectation::new(it.expectation.clone()?, check))
+            });
+            self.expectations = left_out.collect();
+        }
         self.caveats = caveats.to_vec();
         self
     }

@@ -174,7 +174,7 @@ impl Served {
                 Check::Event(check) => check.first_at.map(|(at, within)| at + within),
                 Check::Limit(limit) if limit.to == SimTime::NEVER => Some(limit.from),
                 Check::Limit(limit) => Some(limit.to),
-                Check::Log { .. } | Check::No { .. } => None,
+                Check::Log { .. } | Check::No { .. } | Check::LeftOut(_) => None,
             });
         times.max().unwrap_or_default()
     }
@@ -203,7 +203,7 @@ impl Served {
                     shift(&mut limit.from);
                     shift(&mut limit.to);
                 }
-                Check::Log { .. } | Check::No { .. } => {}
+                Check::Log { .. } | Check::No { .. } | Check::LeftOut(_) => {}
             }
             expectation
         };
@@ -322,6 +322,7 @@ fn applies(expectation: &Expectation, real: ProducerIndex, config: &Config) -> b
                 .map(|it| &*config.topics[it.topic.index()].name);
             own.script.is_empty() && topics.all(|it| Some(it) != topic)
         }
+        Check::LeftOut(_) => false,
         Check::No { outcomes, .. } => outcomes.iter().all(|it| is_seen_by_brokers(*it)),
         Check::Limit(limit) => {
             let service = config.focus.service_of(real);
@@ -339,5 +340,6 @@ const fn is_seen_by_brokers(item: RecordOutcome) -> bool {
             | RecordOutcome::Failed
             | RecordOutcome::Refused
             | RecordOutcome::Abandoned
+            | RecordOutcome::Skipped
     )
 }

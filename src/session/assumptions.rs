@@ -9,6 +9,8 @@ use crate::compact::push_new;
 use crate::insight::diagnosis::why::Demand;
 use crate::kafka::settings::CompressionType;
 use crate::scenario::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
+use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::workload::payload;
 use crate::text::strings::{escaped, listed};
 
@@ -26,7 +28,6 @@ pub(crate) struct Assumptions {
     /// Empty unless the result depends on them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unlimited: Vec<Resource>,
-    /// Only a comparison has them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     simplifications: Vec<Simplification>,
 }
@@ -69,6 +70,14 @@ enum Resource {
     Cpus,
 }
 
+fn compresses(producer: ProducerIndex, simulation: &Simulation) -> bool {
+    let codec = simulation.client_settings(producer).codec();
+    codec.compression.codec != CompressionType::None
+        || !simulation.config().producers[producer.index()]
+            .curves
+            .is_empty()
+}
+
 impl Assumptions {
     /// `is_sizing` says that the question is about capacity, whatever the load.
     pub(crate) fn of(session: &Session, is_sizing: bool) -> Self {
@@ -97,10 +106,17 @@ impl Assumptions {
             }
             unlimited.push(Resource::Cpus);
         }
+        let is_level = |key: &str| key.starts_with("compression.") && key.ends_with("level");
+        let has_level = simulation.exact_producers().any(|it| {
+            let mut given = config.producers[it.index()].given.iter();
+            compresses(it, simulation) && given.any(|(key, _)| is_level(key))
+        });
         Self {
             guesses: session.scenario().guesses.clone(),
             unlimited,
-            simplifications: Vec::new(),
+            simplifications: Vec::from_iter(
+                has_level.then_some(Simplification::CompressionLevelTime),
+            ),
         }
     }
 
@@ -117,19 +133,10 @@ impl Assumptions {
 
         for index in simulation.exact_producers() {
             let producer = &config.producers[index.index()];
-            let codec = simulation.client_settings(index).codec().compression.codec;
-            if codec != CompressionType::None || !producer.curves.is_empty() {
-                let is_level =
-                    |key: &str| key.starts_with("compression.") && key.ends_with("level");
-                add(
-                    Simplification::IncompressibleValues,
-                    !producer.loads.iter().all(payload::is_known),
-                );
-                add(
-                    Simplification::CompressionLevelTime,
-                    producer.given.iter().any(|(key, _)| is_level(key)),
-                );
-            }
+            add(
+                Simplification::IncompressibleValues,
+                compresses(index, simulation) && !producer.loads.iter().all(payload::is_known),
+            );
             // These two limit the rate of a load that waits for its responses.
             if simulation.is_unpaced(index) || producer.waits_for_results() {
                 let mut brokers = config.brokers.iter();

@@ -5,30 +5,120 @@ use super::faults::Fault;
 use crate::command::render_operation;
 use crate::insight::diagnosis::triage::Triage;
 use crate::insight::observation::names;
-use crate::insight::verdict::caveat::{Caveat, CaveatKind};
+use crate::insight::verdict::caveat::{Caveat, CaveatKind, Refusal};
+use crate::insight::verdict::expect::expectation::Check;
+use crate::insight::verdict::expect::judge::blind_spots;
 use crate::scenario::document::short_time;
 use crate::secrets::masked;
+use crate::sim::RETENTION_DELAY;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::log::segments::Retention;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::number;
+
+/// The bytes per second up to which a broker's hardware need not be described.
+const ORDINARY_BYTE_RATE: f64 = 1e9;
 
 impl Session {
-    /// The commands that were refused or tested nothing, and then all other caveats.
+    /// Those that no expectation's result states: first the gaps, and then all others.
     pub(crate) fn caveats(&self) -> Vec<Caveat> {
         // The verdict of `serve` has its own account of the faults.
         if self.is_live() {
             return Vec::new();
         }
-        let mut caveats: Vec<_> = self.refused_commands().collect();
-        caveats.extend(self.late_commands());
-        caveats.extend(self.idle_commands());
-        caveats.extend_from_slice(&self.spec.scenario.file_caveats);
+        let mut caveats = self.gaps();
+        caveats.retain(|it| !self.is_decided_by(it));
         caveats.extend(self.unapplied_retention());
-        caveats.extend(self.insight.judge().caveats(self.simulation.config()));
-        caveats.extend_from_slice(&self.spec.scenario.caveats);
+        caveats.extend(self.expectation_caveats());
+
+        let scenario = &self.spec.scenario;
+        let mut checks = scenario.expectations.iter().map(|it| &it.check);
+        let is_stated = checks.any(|it| matches!(it, Check::LeftOut(_)));
+        let left = scenario.caveats.iter();
+        caveats.extend(
+            left.filter(|it| !is_stated || it.expectation.is_none())
+                .cloned(),
+        );
         caveats
+    }
+
+    /// The commands that tested nothing, and the settings and hardware that the run lacks.
+    pub(crate) fn gaps(&self) -> Vec<Caveat> {
+        let mut gaps: Vec<_> = self.refused_commands().collect();
+        gaps.extend(self.late_commands());
+        gaps.extend(self.idle_commands());
+        gaps.extend(self.unsimulated_commands());
+        // An operator's commands are no faults, and the rehearsal or runbook judges them.
+        let is_response = |at| self.rehearsal.is_some() && self.timeline_times().all(|it| it != at);
+        for gap in &mut gaps {
+            gap.decisive_from.take_if(|at| is_response(*at));
+        }
+        gaps.extend_from_slice(&self.spec.scenario.file_caveats);
+        gaps.extend(self.unlimited_hardware());
+        gaps
+    }
+
+    /// Those of the limits that pass, with the harm that they ignore only in a longer run.
+    fn expectation_caveats(&self) -> Vec<Caveat> {
+        let of = |run: &Self| -> Vec<_> {
+            let judge = run.insight.judge();
+            judge.caveats(run.simulation.config()).collect()
+        };
+        let mut caveats = of(self);
+        if let Some(longer) = self.continued() {
+            for mut later in of(longer).into_iter().filter(Caveat::is_about_harm) {
+                if caveats.iter().all(|it| it.expectation != later.expectation) {
+                    let end = longer.now().as_seconds();
+                    later.detail = format!("with --until {end}s, {}", later.detail);
+                    caveats.push(later);
+                }
+            }
+        }
+        let judgements = self.insight.judgements().iter();
+        let overruled: Vec<_> = judgements.filter(|it| it.ground.is_some()).collect();
+        caveats.retain(|caveat| {
+            let mut names = overruled.iter().map(|it| Some(&it.name));
+            names.all(|it| it != caveat.expectation.as_ref())
+        });
+        caveats
+    }
+
+    fn unsimulated_commands(&self) -> impl Iterator<Item = Caveat> {
+        let faults = self.applied_faults().into_iter();
+        faults
+            .filter(|it| !self.has_refused(it))
+            .filter_map(|fault| {
+                let steps = self.resolved_commands(&fault.commands[0]);
+                let mut settings = steps
+                    .iter()
+                    .flat_map(|it| it.unsimulated(self.simulation.config()));
+                let key = settings.find(|it| it.can_limit_traffic)?.key;
+                let summary = format!("{key}, set at {}, is not simulated", short_time(fault.at));
+                let detail = "on a real cluster, it can limit or delete traffic";
+                let caveat = Caveat::new(CaveatKind::CommandNotSimulated, &summary, detail);
+                Some(caveat.decisive_from(fault.at))
+            })
+    }
+
+    /// The caveat for a broker that has written more than any ordinary one can.
+    fn unlimited_hardware(&self) -> Option<Caveat> {
+        let brokers = self.simulation.config().brokers.iter();
+        let (broker, curves) = brokers
+            .zip(&self.insight.curves.brokers)
+            .find(|(it, curves)| {
+                let is_described = it.append_rate.or(it.host.bandwidth).is_some();
+                !is_described && ORDINARY_BYTE_RATE < curves.peak_byte_rate
+            })?;
+        let summary = format!(
+            "broker {} wrote {} on unlimited hardware",
+            broker.id,
+            number::byte_rate(curves.peak_byte_rate)
+        );
+        let detail = "describe yours with `append-rate` and `host-bandwidth` in [cluster]";
+        let caveat = Caveat::new(CaveatKind::UnlimitedHardware, &summary, detail);
+        Some(caveat.decisive_from(SimTime::ZERO))
     }
 
     /// The caveat for a report whose expectations describe a lesson that the run has changed.
@@ -45,7 +135,8 @@ impl Session {
     fn unapplied_retention(&self) -> Option<Caveat> {
         let config = self.simulation.config();
         let interval_ms = config.brokers.first()?.settings.retention_check_interval_ms;
-        if !self.is_finished || SimTime::ZERO + SimSpan::from_millis(interval_ms) < self.now() {
+        let period = SimSpan::from_millis(interval_ms).max(RETENTION_DELAY);
+        if !self.is_finished || SimTime::ZERO + period < self.now() {
             return None;
         }
 
@@ -65,9 +156,14 @@ impl Session {
 
         let name = names::partition(config, partition);
         let summary = format!("{name} still has records beyond its {key}");
+        let longer = match SimTime::ZERO + RETENTION_DELAY {
+            first if self.now() <= first => format!(" {}", blind_spots::until(first)),
+            _ => String::new(),
+        };
         let detail = format!(
-            "brokers delete only every {interval_ms} ms. To see the deletions in this run, add \
-             `--set cluster.config.log.retention.check.interval.ms=1000`"
+            "brokers delete only every {interval_ms} ms, from {} after their start. To see the \
+             deletions, add `--set cluster.config.log.retention.check.interval.ms=1000{longer}`",
+            number::span(RETENTION_DELAY),
         );
         Some(Caveat::new(
             CaveatKind::RetentionNotApplied,
@@ -84,11 +180,29 @@ impl Session {
             let line = masked(&render_operation(&refusal.operation, &self.names));
             let summary = format!("`{line}` at {} was refused", short_time(refusal.at));
             let reason = refusal.reason.lines().next().unwrap_or_default();
-            Caveat::new(
-                CaveatKind::CommandRefused,
-                &summary,
-                reason.trim_end_matches('.'),
-            )
+            let reason = reason.trim_end_matches('.');
+            Caveat {
+                decisive_from: (!self.is_partial(refusal)).then_some(refusal.at),
+                ..Caveat::new(CaveatKind::CommandRefused, &summary, reason)
+            }
+        })
+    }
+
+    /// Whether another part of the refused line took effect, as in a start of all brokers while
+    /// only one is down.
+    fn is_partial(&self, refusal: &Refusal) -> bool {
+        let is_refused = |command: &Command| {
+            let mut all = self.insight.commands.refusals.iter();
+            all.any(|it| it.at == refusal.at && it.operation.commands.contains(command))
+        };
+        let timeline = self.spec.scenario.config.timeline.iter();
+        let typed = self.journal().iter().map(|it| (it.at, &*it.operation));
+        let mut lines = timeline.map(|(at, it)| (*at, it)).chain(typed);
+        lines.any(|(at, line)| {
+            let mut refused = refusal.operation.commands.iter();
+            at == refusal.at
+                && refused.any(|it| line.commands.contains(it))
+                && !line.commands.iter().all(is_refused)
         })
     }
 
@@ -142,7 +256,7 @@ impl Session {
                 fault.line,
                 short_time(fault.at)
             );
-            Caveat::new(CaveatKind::CommandAfterTraffic, &summary, &detail)
+            Caveat::new(CaveatKind::CommandAfterTraffic, &summary, &detail).decisive_from(fault.at)
         });
         caveats.collect()
     }
@@ -200,7 +314,7 @@ impl Session {
                 fault.line,
                 short_time(fault.at)
             );
-            Caveat::new(CaveatKind::CommandOnIdleBrokers, &summary, detail)
+            Caveat::new(CaveatKind::CommandOnIdleBrokers, &summary, detail).decisive_from(fault.at)
         });
         caveats.collect()
     }

@@ -64,6 +64,7 @@ pub(crate) fn outcome(
     let choices = challenge.choices.iter().map(|it| &it.spec);
     configured.expectations = choices.chain(&*scenario.expectations).cloned().collect();
     let mut session = Session::open(configured, Memory::ForwardsOnly);
+    session.judge_as_written();
     session.run_to("judging the prediction", session.end())?;
     let mut choices = session.checks();
     let goals = choices.split_off(challenge.choices.len());

@@ -264,13 +264,13 @@ impl Session {
     }
 
     /// Whether the simulation has refused its command, so that it did nothing.
-    fn has_refused(&self, fault: &Fault) -> bool {
+    pub(super) fn has_refused(&self, fault: &Fault) -> bool {
         let mut refusals = self.insight.commands.refusals.iter();
         refusals.any(|it| it.at == fault.at && it.operation.commands == fault.steps())
     }
 
     /// A command with a name such as `coordinator:GROUP` has its commands only once it is applied.
-    fn resolved_commands(&self, command: &Scheduled) -> Vec<Command> {
+    pub(super) fn resolved_commands(&self, command: &Scheduled) -> Vec<Command> {
         let is_kill = |it: &&Command| matches!(it, Command::KillCoordinator(_));
         let mut applied = self.insight.commands_at(command.at);
         match &command.operation.commands[..] {

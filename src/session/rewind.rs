@@ -49,6 +49,7 @@ impl Session {
         self.given = snapshot.given;
         self.next_sample = snapshot.next_sample;
         self.is_finished = false;
+        self.continued = None;
         self.is_sample_stale = false;
         self.follow_config();
         self.follow_playbook();

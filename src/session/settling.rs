@@ -1,5 +1,5 @@
 //! Judges the end of a run on another thread, so that the dashboard answers keys while the pending
-//! records settle. The session waits just before its end meanwhile.
+//! records settle and the limits are tested. The session waits just before its end meanwhile.
 //!
 //! Invariant: the verdicts are the same as without this.
 
@@ -9,7 +9,10 @@ use crate::insight::Conclusion;
 use crate::os::interrupt::Status;
 use crate::os::task::Task;
 
-pub(super) type Settling = Slot<Task<Conclusion>>;
+pub(super) type Settling = Slot<Task<Settled>>;
+
+/// The conclusion, and the longer run that has tested the limits.
+type Settled = (Conclusion, Option<Box<Session>>);
 
 impl Session {
     /// Has a copy finish the run. Returns whether that is still in progress when it `is_late`.
@@ -31,7 +34,7 @@ impl Session {
                 spec: self.spec.clone(),
                 work: Task::start(move || {
                     let _ended = copy.advance_to(copy.end(), u64::MAX);
-                    copy.insight.conclusion()
+                    (copy.insight.conclusion(), copy.continued)
                 }),
             }
         };
@@ -48,7 +51,7 @@ impl Session {
     }
 
     /// What the copy has found, if this run has reached the same end.
-    pub(super) fn settled_conclusion(&self) -> Option<Conclusion> {
+    pub(super) fn settled_conclusion(&self) -> Option<Settled> {
         let is_at_end = self.end() <= self.now();
         let job = self.settling.of(&self.spec).take();
         job.filter(|_| is_at_end)?.work.wait().ok()

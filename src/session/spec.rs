@@ -129,6 +129,7 @@ impl Session {
     pub(crate) fn reduce_to_replay(&mut self) {
         self.insight.reduce_to_replay();
         self.rehearsal = None;
+        self.judge_as_written();
     }
 
     /// Speeds up a replay of which only the totals matter.
@@ -136,12 +137,19 @@ impl Session {
         self.insight.stop_diagnosing();
     }
 
+    /// Lets this copy of a run that has reached its end go on until `end`.
+    pub(super) fn prolong(&mut self, end: SimTime) {
+        self.simulation.end_at(end);
+        self.snapshots = Snapshots::new(Memory::ForwardsOnly);
+        self.is_finished = false;
+        (self.continued, self.unchanged, self.before) = Default::default();
+        self.reduce_to_replay();
+    }
+
     /// A copy of this finished run that goes on until `end`, without expectations.
     pub(crate) fn prolonged(&self, end: SimTime) -> Self {
         let mut copy = self.clone();
-        copy.simulation = self.simulation.prolonged(end.since(self.now()));
-        copy.snapshots = Snapshots::new(Memory::ForwardsOnly);
-        copy.is_finished = false;
+        copy.prolong(end);
         copy.insight.expect(&[].into());
         copy
     }

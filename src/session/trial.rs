@@ -42,6 +42,7 @@ impl Session {
     }
 
     pub(super) fn reduce_to_trial(&mut self) {
+        self.judge_as_written();
         if !needs_full_analysis(self.playbook()) {
             self.insight.reduce_to_trial();
         }

@@ -18,6 +18,7 @@ use std::sync::Arc;
 
 pub(crate) use broker::Broker;
 pub(crate) use broker::meters::{Meters, Timer, Traffic};
+pub(crate) use broker::retention::RETENTION_DELAY;
 pub(crate) use controller::Controller;
 pub(super) use controller::quorum::NO_CONTROLLER;
 pub(crate) use controller::reassign::ReassignFailure;

@@ -252,8 +252,12 @@ impl Simulation {
     /// A copy that can continue for `span` beyond the end of the run.
     pub(crate) fn prolonged(&self, span: SimSpan) -> Self {
         let mut copy = self.clone();
-        Arc::make_mut(&mut copy.config).duration += span;
+        copy.end_at(SimTime::ZERO + self.config.duration + span);
         copy
+    }
+
+    pub(crate) fn end_at(&mut self, end: SimTime) {
+        Arc::make_mut(&mut self.config).duration = end.since(SimTime::ZERO);
     }
 
     /// When the run ends.

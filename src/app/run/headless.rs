@@ -179,27 +179,18 @@ fn one(
     };
 
     let seeds = sweep::seeds::run(scenario.clone(), count, args.stop(), interrupted)?;
-    let mut reported = Err(Exit::Usage);
-    for seed in seeds.deciding(args.is_strict) {
-        let overrides = Overrides {
-            seed: Some(seed),
-            ..scenario.origin.overrides.clone()
-        };
-        let scenario = match scenario.reopen(&overrides) {
-            Ok(scenario) => scenario,
-            Err(problems) => return Ok(unloadable(name, rendered(&problems))),
-        };
-        let mut outcome = report(scenario, &name, args, outputs, interrupted, None)?;
-        if let Outcome::Ran(report) = &mut outcome {
-            report.add_seeds(seeds.clone());
-            // A replay can dispel the caveats of one seed, and leave those of a later one.
-            if report.fails_by_caveats() {
-                return Ok(outcome);
-            }
-        }
-        reported = reported.or(Ok(outcome));
+    let overrides = Overrides {
+        seed: Some(seeds.deciding(args.is_strict)),
+        ..scenario.origin.overrides.clone()
+    };
+    let mut outcome = match scenario.reopen(&overrides) {
+        Ok(scenario) => report(scenario, &name, args, outputs, interrupted, None)?,
+        Err(problems) => unloadable(name, rendered(&problems)),
+    };
+    if let Outcome::Ran(report) = &mut outcome {
+        report.add_seeds(seeds);
     }
-    reported
+    Ok(outcome)
 }
 
 /// Runs a scenario with its own seed, and tests its causes and fixes.
@@ -230,7 +221,7 @@ fn report(
     }
 
     let is_printed = args.output.is_some() || !args.prints_trace();
-    let budget = if is_printed || args.is_strict {
+    let budget = if is_printed {
         args.replay_budget.unwrap_or_default()
     } else {
         Budget::NONE

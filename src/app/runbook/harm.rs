@@ -68,7 +68,7 @@ fn is_limit(spec: &Expectation) -> bool {
     !spec.is_lesson
         && match &spec.check {
             Check::Event(check) => check.at_least == 0,
-            Check::Log { .. } => false,
+            Check::Log { .. } | Check::LeftOut(_) => false,
             Check::Metric(_) | Check::No { .. } | Check::Limit(_) => true,
         }
 }

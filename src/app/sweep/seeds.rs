@@ -9,7 +9,6 @@ use super::subject::Subject;
 use crate::app::batch::pool::{self, Pool};
 use crate::app::batch::progress::Progress;
 use crate::app::{refuse, unwritten};
-use crate::compact::SortedSet;
 use crate::os::Exit;
 use crate::report::seeds::Seeds;
 use crate::scenario::Scenario;
@@ -51,15 +50,12 @@ pub(crate) fn run(
         is_evenly_paced: loads.peek().is_some() && loads.all(|it| it.arrival != Arrival::Poisson),
         ..Seeds::default()
     };
-    let mut combinations = SortedSet::new();
     for record in runner.results().records(plan) {
         match record.outcome {
             Outcome::Failed | Outcome::Invalid => seeds.failed.push(record.seed),
             Outcome::Inconclusive => seeds.inconclusive.push(record.seed),
-            Outcome::Held => {
-                let is_new = combinations.insert(record.caveats);
-                seeds.by_caveats.extend(is_new.then_some(record.seed));
-            }
+            Outcome::Held if record.caveats.is_empty() => {}
+            Outcome::Held => seeds.with_caveat = seeds.with_caveat.or(Some(record.seed)),
         }
     }
     Ok(seeds)

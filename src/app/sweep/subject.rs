@@ -11,8 +11,7 @@ use super::range::part;
 use super::results::{MEASURES, Outcome, Record, Verdict};
 use crate::app::rendered;
 use crate::insight::observation::metrics::{Metric, path, pattern};
-use crate::insight::run_summary::RunSummary;
-use crate::insight::verdict::expect::judge;
+use crate::insight::verdict::expect::judge::{self, overruling::Ground};
 use crate::os::{input, interrupt, print_error};
 use crate::report::Measured;
 use crate::report::summary::{Mark, SummaryTable, stored};
@@ -320,27 +319,32 @@ impl Subject {
         let values = metrics.chain(measures).collect();
         interrupt::check().ok()?;
         let table = SummaryTable::of(&session, &summary);
-        Some((verdict(&session, &self.plan, &summary, &table), values))
+        Some((verdict(&session, &self.plan, &table), values))
     }
 }
 
-fn verdict(session: &Session, plan: &Plan, summary: &RunSummary, table: &SummaryTable) -> Verdict {
+fn verdict(session: &Session, plan: &Plan, table: &SummaryTable) -> Verdict {
     let judgements = session.insight().judgements();
     let overall = judge::Outcome::overall(judgements.iter().map(|it| it.outcome));
     let deciding = judgements.iter().filter(|it| it.outcome == overall);
     let (outcome, mut why) = match overall {
         judge::Outcome::Held => (Outcome::Held, Vec::new()),
-        judge::Outcome::Failed => (
-            Outcome::Failed,
-            deciding.map(|it| escaped(&it.name)).collect(),
-        ),
+        judge::Outcome::Failed => {
+            // Each run has a time of its own, which a cell of many runs would repeat.
+            let reasons = deciding.map(|it| match it.ground {
+                Some(Ground::Continued(_)) => format!("{} (if the run continues)", it.name),
+                Some(Ground::Moved(_)) => format!("{} (with the fault moved)", it.name),
+                _ => it.name.clone(),
+            });
+            (Outcome::Failed, reasons.map(|it| escaped(&it)).collect())
+        }
         judge::Outcome::Inconclusive | judge::Outcome::Pending => {
             let reasons = deciding.map(|it| escaped(&format!("{} ({})", it.name, it.observed)));
             (Outcome::Inconclusive, reasons.collect())
         }
     };
     why.dedup();
-    let caveats = session.untested_caveats(&summary.triage).into_iter();
+    let caveats = session.caveats().into_iter();
     let caveats = caveats.map(|it| it.summary).collect();
     Verdict {
         outcome,

@@ -91,7 +91,7 @@ impl Findings {
     /// Whether there is a problem to test, or else a remaining fault.
     pub(crate) fn needs_replays(run: &Session, summary: &RunSummary) -> bool {
         let triage = &summary.triage;
-        !triage.problems.is_empty() || !Outlook::untested(run, triage, &[]).faults.is_empty()
+        !triage.problems.is_empty() || Outlook::of(run, triage, &[]).needs_continuation()
     }
 
     /// [`Findings::of`], for a run whose summary is known.
@@ -176,7 +176,7 @@ impl Findings {
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
         findings.correct_limits(run);
-        let outlook = Outlook::untested(run, &summary.triage, &findings.problems);
+        let outlook = Outlook::of(run, &summary.triage, &findings.problems);
         replayer.essential = ESSENTIAL_EVENTS;
         findings.outlook = outlook.tested(run, &summary.triage, replayer.available());
         findings.replays = replayer.outcomes.len() - 1 + replayer.cut_off.len();

@@ -4,7 +4,6 @@
 
 use super::findings::Findings;
 use super::{Budget, RUN_EVENTS_MAX, advance, exceeds};
-use crate::insight::verdict::caveat::Caveat;
 use crate::os::task::Task;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
@@ -49,14 +48,6 @@ impl Session {
                 Some(Findings::of(&run, Budget::Automatic))
             }));
         });
-    }
-
-    /// [`Session::caveats`], with those of the continued run once the end card has waited for it.
-    pub(crate) fn known_caveats(&self) -> Vec<Caveat> {
-        self.with_attached(|lookahead: &mut Lookahead| match lookahead.findings() {
-            Some(findings) if self.is_over() => findings.outlook.caveats(self),
-            _ => self.caveats(),
-        })
     }
 
     /// The findings of this finished run, tested within the automatic budget.

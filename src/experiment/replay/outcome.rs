@@ -24,6 +24,8 @@ pub(super) struct ReplayOutcome {
     pub(super) diagnoses: Vec<Diagnosis>,
     pub(super) findings: Vec<Finding>,
     pub(super) judgements: Vec<Judgement>,
+    /// Whether a check of this run has these outcomes too.
+    pub(super) is_decided: bool,
     /// The warnings that hold at the end.
     pub(super) active: Vec<WarningKind>,
     /// The measures by which a fix is judged. Another seed lacks those of a summary.
@@ -55,6 +57,7 @@ impl ReplayOutcome {
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),
             judgements: insight.judgements().to_vec(),
+            is_decided: session.is_decided_as_written(),
             active: insight.warnings().active().map(|it| it.kind).collect(),
             measures,
             leftovers: Vec::new(),

@@ -8,7 +8,16 @@ use crate::text::strings::{listed, nearest};
 
 /// Converts to its keyword, which is its usual name in a `no` list.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr, strum::VariantNames, VariantArray,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    strum::IntoStaticStr,
+    strum::VariantNames,
+    VariantArray,
 )]
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum RecordOutcome {
@@ -27,6 +36,8 @@ pub(crate) enum RecordOutcome {
     Failed,
     Refused,
     Abandoned,
+    /// A consumer group passed over it without reading it.
+    Skipped,
 }
 
 /// One row of the vocabulary.
@@ -58,7 +69,17 @@ impl RecordOutcome {
             Self::Failed => row("failed", Some("records-failed"), Some(M::Failed)),
             Self::Refused => row("refused and dropped", Some("records-refused"), Some(M::Dropped)),
             Self::Abandoned => row("abandoned", Some("records-abandoned"), Some(M::Abandoned)),
+            Self::Skipped => row("skipped by consumers", None, Some(M::OffsetsSkipped)),
         }
+    }
+
+    /// Whether a record can get it merely by waiting too long in a producer.
+    pub(crate) const fn follows_from_waiting(self) -> bool {
+        use RecordOutcome as O;
+        matches!(
+            self,
+            O::Failed | O::FailedPresent | O::Refused | O::Unwritten | O::Abandoned | O::Aborted
+        )
     }
 
     pub(crate) fn keyword(self) -> &'static str {

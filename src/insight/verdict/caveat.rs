@@ -1,5 +1,5 @@
-//! What a run did not test, or tested differently from what its scenario says. A caveat changes no
-//! verdict, but is shown with every result.
+//! What a run did not test, or tested differently from what its scenario says. A decisive caveat
+//! leaves the limits that held inconclusive. Any other is shown with every result.
 
 use serde::Serialize;
 
@@ -22,6 +22,9 @@ pub(crate) struct Caveat {
     /// The name of the expectation that it is about, if any.
     #[serde(skip)]
     pub(crate) expectation: Option<String>,
+    /// Set if no limit that lasts until this time is proved.
+    #[serde(skip)]
+    pub(crate) decisive_from: Option<SimTime>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -30,6 +33,7 @@ pub(crate) enum CaveatKind {
     CommandRefused,
     CommandAfterTraffic,
     CommandOnIdleBrokers,
+    CommandNotSimulated,
     ExpectationLeftOut,
     FaultRefitted,
     LatencyByBatch,
@@ -39,19 +43,14 @@ pub(crate) enum CaveatKind {
     RateWindowNotFull,
     UnsentRecords,
     UncountedWait,
-    KeysWillMove,
-    BacklogRises,
     SplitKeys,
     OffsetsSkipped,
-    WeakAcks,
-    UnreadableRecords,
-    FailsLater,
-    StillInForce,
     NoExpectations,
     LaterJoin,
     RetentionNotApplied,
     ConfigNotApplied,
     DiskFills,
+    UnlimitedHardware,
 }
 
 /// A caveat about an expectation, before that is named.
@@ -63,15 +62,6 @@ pub(crate) struct Doubt {
 }
 
 impl Doubt {
-    /// The doubt that an expectation would still hold in a longer run.
-    pub(crate) fn so_far(kind: CaveatKind, detail: String) -> Self {
-        Self {
-            kind,
-            claim: "holds only so far".to_owned(),
-            detail,
-        }
-    }
-
     pub(crate) fn about(self, name: &str) -> Caveat {
         let summary = format!("\"{name}\" {}", self.claim);
         Caveat {
@@ -88,6 +78,14 @@ impl Caveat {
             summary: escaped(summary),
             detail: escaped(detail),
             expectation: None,
+            decisive_from: None,
+        }
+    }
+
+    pub(crate) fn decisive_from(self, at: SimTime) -> Self {
+        Self {
+            decisive_from: Some(at),
+            ..self
         }
     }
 
@@ -118,17 +116,10 @@ impl Caveat {
                 | Kind::LastSampleOnly
                 | Kind::UnsentRecords
                 | Kind::UncountedWait
-                | Kind::BacklogRises
                 | Kind::DiskFills
                 | Kind::SplitKeys
                 | Kind::OffsetsSkipped
-                | Kind::UnreadableRecords
         )
-    }
-
-    /// Whether it extrapolates a trend beyond the end of the run.
-    pub(crate) const fn is_forecast(&self) -> bool {
-        matches!(self.kind, CaveatKind::BacklogRises | CaveatKind::DiskFills)
     }
 
     pub(crate) const fn is_about_command(&self) -> bool {
@@ -137,6 +128,7 @@ impl Caveat {
             CaveatKind::CommandRefused
                 | CaveatKind::CommandAfterTraffic
                 | CaveatKind::CommandOnIdleBrokers
+                | CaveatKind::CommandNotSimulated
         )
     }
 }

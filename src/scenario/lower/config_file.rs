@@ -23,10 +23,14 @@ use crate::scenario::shape::CONFIG_KEYS_MAX;
 use crate::scenario::sources::{Location, Sources};
 use crate::scenario::tree::{Node, SourceId, Span};
 use crate::sim::config::ClientConfig;
+use crate::sim::time::SimTime;
 use crate::text::strings::{escaped, listed};
 
 use super::World;
 use super::settings::{Setting, Settings};
+
+const UNREADABLE: &str =
+    "write its settings into `config`, or remove `config-file` for the defaults";
 
 /// Adds the settings of a table's `config-file`, if it has one.
 pub(super) fn import(
@@ -49,6 +53,10 @@ pub(super) fn import(
         .follow(world.home(span), path, FileKind::Import);
     let imported = source
         .and_then(|source| read(world.sources, source, &selection, settings))
+        .and_then(|imported| match &imported.mismatch {
+            Some(why) => Err(Problem::new(format!("{path}: {why}")).hint(UNREADABLE)),
+            None => Ok(imported),
+        })
         .map_err(|problem| world.problem(problem.at(span, "")))
         .ok()?;
     let is_expected = imported.format == "properties"
@@ -59,14 +67,9 @@ pub(super) fn import(
         ""
     };
     let about = |note: &String| Problem::new(format!("{path}: {note}"));
-    let summary = match &imported.mismatch {
-        // Not an error, because format 1 loads such a scenario.
-        Some(why) => Some(about(&format!("NOT APPLIED, using the defaults: {why}"))),
-        None => {
-            (!is_expected).then(|| about(&format!("read as {}{client}", imported.format)).routine())
-        }
-    };
-    // Not an error either, because stored scenarios may have such a client.
+    let summary = format!("read as {}{client}", imported.format);
+    let summary = (!is_expected).then(|| about(&summary).routine());
+    // Not an error, because stored scenarios may have such a client.
     if let Some(why) = &imported.refusal {
         world
             .diagnostics
@@ -96,16 +99,15 @@ fn caveat(path: &str, imported: &Imported, fields: &Fields<'_>) -> Option<Caveat
     let unknown = imported.unknown.iter().map(String::as_str);
     let open: Vec<_> = unknown.filter(is_open).collect();
 
-    let (summary, detail) = match (&imported.mismatch, &imported.refusal) {
-        (Some(why), _) => (format!("{path} is not applied"), why.as_str()),
-        (None, Some(why)) => (format!("no client starts with {path}"), why.as_str()),
-        (None, None) if open.is_empty() => return None,
-        (None, None) => (
+    let (summary, detail) = match &imported.refusal {
+        Some(why) => (format!("no client starts with {path}"), why.as_str()),
+        None if open.is_empty() => return None,
+        None => (
             format!("{path} gives no value for {}", listed(&open, "and")),
             "the run uses the default; give your value in the table's `config`",
         ),
     };
-    Some(Caveat::new(CaveatKind::ConfigNotApplied, &summary, detail))
+    Some(Caveat::new(CaveatKind::ConfigNotApplied, &summary, detail).decisive_from(SimTime::ZERO))
 }
 
 fn read(

@@ -79,6 +79,7 @@ pub(super) fn of_table(
     for expectation in &mut expectations {
         expectation.end = world.end;
         expectation.is_lesson = is_lesson;
+        expectation.is_open_ended = !fields.has("at") && !fields.has("to");
         if let Some(name) = fields.text("name") {
             let own = &mut expectation.name;
             *own = if has_several {
@@ -168,14 +169,17 @@ fn metric_check(
     let path = fields.text("metric")?;
     let selection = metric::select(world, fields, config, Across::All)?;
 
-    let (window, when) = window(world, fields)?;
+    let (mut window, mut when) = window(world, fields)?;
     let (bound, what) = bound(world, fields)?;
-    let ignores_from = fields.has("from") && !fields.has("reduce");
-    if ignores_from {
-        let note = Problem::new("without `reduce`, only the last sample counts");
-        let note = note.at(fields.span_of("from"), "earlier samples are not checked");
-        let hint = "to check them all, add reduce = \"min\" for `above`, or \"max\" for `below`";
-        world.diagnostics.note(note.hint(hint));
+    let mut is_last_by_default = !fields.has("at") && !fields.has("reduce");
+    if let Window::Reduced { from, to, reduce } = &mut window
+        && is_last_by_default
+        && fields.has("from")
+        && selection.metrics.iter().all(|it| it.is_gauge())
+    {
+        is_last_by_default = false;
+        *reduce = bound.for_every_sample();
+        when = window_words("always", *from, *to);
     }
     let sentence = format!("{} {when} {what}", selection.description);
     Some((
@@ -185,15 +189,13 @@ fn metric_check(
             across: selection.across,
             window,
             bound,
-            ignores_from,
-            is_last_by_default: !fields.has("at") && !fields.has("reduce"),
+            is_last_by_default,
         }),
     ))
 }
 
 /// The sample window and its description.
 pub(super) fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Window, String)> {
-    let shown = |time: SimTime| show_duration(time.since(SimTime::ZERO));
     if fields.has("at") {
         let others = ["from", "to", "reduce"]
             .into_iter()
@@ -232,8 +234,16 @@ pub(super) fn window(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Wind
         "sum" => Reduce::Sum,
         _ => Reduce::Last,
     };
-    let words = format!("({word}, {} to {})", shown(from), shown(to));
+    let words = window_words(word, from, to);
     Some((Window::Reduced { from, to, reduce }, words))
+}
+
+fn window_words(reduce: &str, from: SimTime, to: SimTime) -> String {
+    format!("({reduce}, {} to {})", shown(from), shown(to))
+}
+
+fn shown(time: SimTime) -> String {
+    show_duration(time.since(SimTime::ZERO))
 }
 
 /// The table's single bound and its description.

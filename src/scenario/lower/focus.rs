@@ -143,6 +143,7 @@ fn background_client<'a>(
             ("log", &*writer?.name)
         }
         Check::No { .. } => ("no", any?),
+        Check::LeftOut(_) => return None,
         // The lag of a background group is measured too.
         Check::Limit(limit) if limit.kind == LimitKind::MaxLag => return None,
         Check::Limit(limit) => (

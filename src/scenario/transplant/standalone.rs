@@ -15,7 +15,7 @@ use strum::VariantArray;
 use super::{Host, items};
 
 /// The keys that tie an expectation to the times of the host's own timeline.
-const TIMES: [&str; 4] = ["at", "from", "to", "first-at"];
+const TIMES: [&str; 3] = ["at", "to", "first-at"];
 
 /// The scenario with those expectations of the host that apply to it, and a caveat for each other.
 pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Caveat>) {
@@ -67,15 +67,14 @@ pub(crate) fn with_expectations(moved: &Source, host: &Host) -> (Source, Vec<Cav
         };
         let mut specs = written.iter().flat_map(|it| it.expectations.iter());
         let name = match specs.find(|it| it.table == index) {
-            Some(spec) => format!("\"{}\"", spec.name),
+            Some(spec) => spec.name.clone(),
             None => format!("expectation {}", index + 1),
         };
-        let summary = format!("{name} is left out");
-        caveats.push(Caveat::new(
-            CaveatKind::ExpectationLeftOut,
-            &summary,
-            &reason,
-        ));
+        let summary = format!("\"{name}\" is left out");
+        caveats.push(Caveat {
+            expectation: (!is_lesson).then_some(name),
+            ..Caveat::new(CaveatKind::ExpectationLeftOut, &summary, &reason)
+        });
     }
     (expecting(kept), caveats)
 }

@@ -107,7 +107,7 @@ impl Controller {
     }
 
     /// Zero if the broker has no session.
-    pub(super) fn last_heartbeat(&self, broker: BrokerIndex) -> SimTime {
+    pub(crate) fn last_heartbeat(&self, broker: BrokerIndex) -> SimTime {
         self.last_heartbeat[broker.index()]
     }
 

@@ -74,6 +74,19 @@ impl Simulation {
         self.cluster.roll_time_left(self.now())
     }
 
+    pub(crate) fn is_rolling(&self) -> bool {
+        self.cluster.is_rolling()
+    }
+
+    /// The time from `at` to the broker's next heartbeat, at the phase of its last one.
+    pub(crate) fn until_heartbeat(&self, broker: BrokerIndex, at: SimTime) -> SimSpan {
+        let settings = &self.config.brokers[broker.index()].settings.controller;
+        let interval = SimSpan::from_millis(settings.broker_heartbeat_interval_ms.max(1));
+        let last = self.cluster.controller().last_heartbeat(broker);
+        let [last, at] = [last, at].map(|it| it.as_nanos() % interval.as_nanos());
+        SimSpan::from_nanos((last + interval.as_nanos() - at) % interval.as_nanos())
+    }
+
     /// The times at which a rolling restart stopped a broker.
     pub(crate) fn rolled_at(&self, broker: BrokerIndex) -> impl Iterator<Item = SimTime> {
         self.cluster.rolled_at(broker)

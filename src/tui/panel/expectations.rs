@@ -22,8 +22,6 @@ struct Expectations<'a> {
     theme: &'a Theme,
     /// All expectations: failed ones first, then inconclusive ones, each in the scenario's order.
     judgements: Vec<&'a Judgement>,
-    /// Those whose observed value must be shown in full.
-    explained: Vec<&'a Judgement>,
     /// Whether the user has changed the run that the expectations were written for.
     is_outdated: bool,
     caveats: Vec<String>,
@@ -53,17 +51,7 @@ pub(super) fn read(scene: &Scene<'_>, area: Rect) -> TextPane {
 impl<'a> Expectations<'a> {
     fn of(scene: &Scene<'a>) -> Self {
         let insight = scene.session.insight();
-        let needs_reason = |index, judgement: &Judgement| match judgement.outcome {
-            Outcome::Failed | Outcome::Inconclusive => true,
-            Outcome::Held => insight.ignores_from(index),
-            Outcome::Pending => false,
-        };
         let mut judgements: Vec<&Judgement> = insight.judgements().iter().collect();
-        let explained = judgements
-            .iter()
-            .enumerate()
-            .filter_map(|(index, &it)| needs_reason(index, it).then_some(it))
-            .collect();
         judgements.retain(|one| {
             scene.shows(Pane::Expectations, || {
                 format!("{} {}", one.outcome.word(), one.name)
@@ -74,14 +62,13 @@ impl<'a> Expectations<'a> {
         });
         let caveats = scene
             .session
-            .known_caveats()
+            .caveats()
             .into_iter()
             .filter(|_| !scene.is_secret() && !judgements.is_empty());
         let caveats = caveats.map(|it| it.text()).collect();
         Self {
             theme: scene.theme(),
             judgements,
-            explained,
             caveats,
             is_outdated: scene.session.are_expectations_outdated(),
         }
@@ -141,7 +128,8 @@ impl<'a> Expectations<'a> {
                 line.push_span(Span::styled(observed.to_string(), styles.text.dim));
             }
             let is_cut = gap.is_none_or(|it| it < 2);
-            let is_below = is_cut && self.explained.contains(&judgement);
+            let is_below =
+                is_cut && matches!(judgement.outcome, Outcome::Failed | Outcome::Inconclusive);
             if is_cut && !is_below && rest >= OBSERVED_CELLS_MIN {
                 line.push_span(
                     self.theme

@@ -151,7 +151,7 @@ fn run_state(scene: &Scene<'_>) -> Line<'static> {
         };
         spans.push(Span::styled(": ", styles.text.dim));
         spans.push(Span::styled(text, style));
-        let caveats = scene.session.known_caveats().len() as u64;
+        let caveats = scene.session.caveats().len() as u64;
         if caveats > 0 && !scene.is_secret() {
             spans.push(Span::styled(
                 format!(", {}", count(caveats, "caveat")),

@@ -140,7 +140,7 @@ fn remarks(scene: &Scene<'_>, effects: &[MeasuredChange]) -> Vec<Span<'static>> 
 /// comes first, because it may explain their differences.
 pub(crate) fn command_caveat(runs: [&Session; 2]) -> Option<String> {
     let [before, after] = runs.map(|run| {
-        let caveats = run.caveats().into_iter().filter(Caveat::is_about_command);
+        let caveats = run.gaps().into_iter().filter(Caveat::is_about_command);
         caveats.map(|it| it.summary).collect::<Vec<_>>()
     });
     let first = after.iter().min_by_key(|it| before.contains(it));

@@ -5,7 +5,9 @@ mod caveats;
 mod generated;
 mod limits;
 mod oracle;
+mod passes;
 mod proof;
+mod robust;
 
 use kdrill::insight::verdict::expect::judge::Outcome;
 use kdrill::insight::verdict::expect::judge::Outcome::{Failed, Held, Inconclusive};

@@ -99,7 +99,10 @@ impl Replayer<'_> {
             let [failed, failing] = [&before, &after].map(|it| it.amount(Symptom::Expectations));
             let broken = self.broken_goal(&after, symptom);
             breaks_limit = broken.is_some_and(|it| before.judgements[it].outcome == Judged::Held);
-            trial.failed_expectations = [failed, failing];
+            // That nothing fails is said only if a check would find the same.
+            if failing > 0 || after.is_decided {
+                trial.failed_expectations = [failed, failing];
+            }
             trial.broken = broken.map(|it| scenario.expectations[it].name.clone());
             trial.misses_limit =
                 broken.is_some() || (harm.main().fails_expectation() && failed <= failing);
@@ -262,6 +265,9 @@ impl Pair<'_> {
         let symptoms: Vec<_> = [trial.symptom].into_iter().chain(others).collect();
         trial.amount = Some(after.amount(trial.symptom));
         trial.changes = changes(&before.amounts.summary, &after.amounts.summary);
+        if !before.is_decided || !after.is_decided {
+            trial.changes.retain(|it| it.values().is_some());
+        }
         trial.effects = effects::of_replay(
             [&before.measures, &after.measures],
             [&before.amounts, &after.amounts],

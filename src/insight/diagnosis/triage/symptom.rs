@@ -8,7 +8,6 @@ use crate::insight::measurement::ending::Ending;
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
-use crate::insight::verdict::expect::judge::Outcome;
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -294,7 +293,7 @@ impl Amounts {
             failed_expectations: insight
                 .judgements()
                 .iter()
-                .filter(|it| it.outcome == Outcome::Failed)
+                .filter(|it| it.fails_as_written())
                 .count() as u64,
         }
     }

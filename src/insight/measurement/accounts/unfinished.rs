@@ -88,7 +88,12 @@ impl Unfinished {
             O::Reorder => unprotected + gained(|it| it.reordered),
             O::AcknowledgedLoss => gained(|it| it.acknowledged_lost),
             // These do not depend on pending records.
-            O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Aborted | O::Repeat => 0,
+            O::SplitKey
+            | O::OutOfOrderRead
+            | O::OpenTransaction
+            | O::Aborted
+            | O::Repeat
+            | O::Skipped => 0,
         }
     }
 

@@ -68,6 +68,10 @@ pub(crate) struct BrokerCurves {
     appended: u64,
     /// Whether it has had a replica of a topic in use, or has coordinated a group.
     pub(crate) has_served: bool,
+    /// The most bytes per second that it has appended in a [`CLUSTER_INTERVAL`].
+    pub(crate) peak_byte_rate: f64,
+    /// Its appended bytes at the last visit, and the time of that.
+    written: (u64, SimTime),
 }
 
 /// The cluster's levels at the last visit to its partitions.
@@ -259,6 +263,13 @@ impl Curves {
         if is_due {
             self.next_visit = now + CLUSTER_INTERVAL;
             self.visit_disks(simulation, &views.partitions);
+            for (index, broker) in simulation.config().broker_indices().zip(&mut self.brokers) {
+                let bytes = simulation.broker(index).bytes_appended;
+                let (before, since) = std::mem::replace(&mut broker.written, (bytes, now));
+                let seconds = now.since(since).max(CLUSTER_INTERVAL).as_seconds();
+                let rate = bytes.saturating_sub(before) as f64 / seconds;
+                broker.peak_byte_rate = broker.peak_byte_rate.max(rate);
+            }
         }
         if has_changed {
             self.keys.review(simulation);

@@ -24,6 +24,8 @@ pub struct Expectation {
     pub(crate) unnamed_subject: Option<String>,
     /// The end of the scenario, which a run with an earlier `--until` does not reach.
     pub(crate) end: SimTime,
+    /// Whether its table has neither `at` nor `to`.
+    pub(crate) is_open_ended: bool,
 }
 
 impl Expectation {
@@ -35,6 +37,7 @@ impl Expectation {
             is_lesson: false,
             unnamed_subject: None,
             end: SimTime::ZERO,
+            is_open_ended: true,
         }
     }
 
@@ -55,13 +58,33 @@ impl Expectation {
     }
 
     /// Whether it forbids or bounds something. Any other expectation may describe a fault's harm.
-    pub(crate) const fn is_upper_limit(&self) -> bool {
+    pub(crate) fn is_upper_limit(&self) -> bool {
         match &self.check {
             Check::No { .. } | Check::Limit(_) => true,
             Check::Event(it) => it.at_least == 0,
-            Check::Metric(it) => matches!(it.bound, Bound::Below(_)),
-            Check::Log { .. } => false,
+            Check::Metric(it) => it.bound.is_upper(),
+            Check::Log { .. } | Check::LeftOut(_) => false,
         }
+    }
+
+    /// The times that its table gives, each with its key.
+    pub(crate) fn times(&self) -> Vec<(&'static str, SimTime)> {
+        let (from, to) = match &self.check {
+            Check::Limit(it) => (it.from, it.to),
+            Check::Metric(it) => match it.window {
+                Window::At(at) => return vec![("at", at)],
+                Window::Reduced { from, to, .. } => (from, to),
+            },
+            _ => return Vec::new(),
+        };
+        let from = (SimTime::ZERO < from).then_some(("from", from));
+        let to = (!self.is_open_ended).then_some(("to", to));
+        from.into_iter().chain(to).collect()
+    }
+
+    /// Whether what happens at this time can still affect it.
+    pub(crate) fn lasts_until(&self, at: SimTime) -> bool {
+        self.is_open_ended || self.times().last().is_some_and(|&(_, end)| at <= end)
     }
 }
 
@@ -87,6 +110,8 @@ pub(crate) enum Check {
     },
     /// A limit on one value of the run's summary.
     Limit(Limit),
+    /// It cannot be judged on this timeline, for this reason.
+    LeftOut(String),
 }
 
 /// A sampled metric against bounds.
@@ -99,9 +124,7 @@ pub(crate) struct MetricCheck {
     pub(crate) window: Window,
     /// The bound that the value must satisfy.
     pub(crate) bound: Bound,
-    /// Whether the table has `from` but no `reduce`, so that only the window's last sample counts.
-    pub(crate) ignores_from: bool,
-    /// Whether the table has neither `at` nor `reduce`.
+    /// Whether only the last sample counts, although the table has neither `at` nor `reduce`.
     pub(crate) is_last_by_default: bool,
 }
 
@@ -176,7 +199,7 @@ pub(crate) enum Window {
 }
 
 /// How samples become one value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Reduce {
     /// The smallest.
     Min,
@@ -190,6 +213,8 @@ pub(crate) enum Reduce {
     P99,
     /// The sum over samples.
     Sum,
+    /// The one that is furthest from this value.
+    FurthestFrom(f64),
 }
 
 /// A condition on a metric's value.
@@ -220,6 +245,16 @@ impl Bound {
     /// Whether it allows zero, and no more than a limit.
     pub(crate) fn is_upper(self) -> bool {
         self.holds(0.0) && !matches!(self, Self::Above(_))
+    }
+
+    /// The reduction that passes only if every sample does.
+    pub(crate) fn for_every_sample(self) -> Reduce {
+        match self {
+            Self::Below(_) => Reduce::Max,
+            Self::Above(_) => Reduce::Min,
+            Self::Equals(value) => Reduce::FurthestFrom(value),
+            Self::Between(low, high) => Reduce::FurthestFrom(low.midpoint(high)),
+        }
     }
 
     /// Equality at the precision of `written`, where trailing zeros count: `0.40` or `4.0e-1`.

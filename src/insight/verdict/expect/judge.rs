@@ -9,6 +9,7 @@
 pub(crate) mod blind_spots;
 pub(crate) mod breach;
 mod event;
+pub(crate) mod exposure;
 mod forbidden;
 pub(crate) mod gauge;
 mod keys;
@@ -16,7 +17,9 @@ mod limit;
 mod liveness;
 mod log;
 mod metric;
+pub(crate) mod overruling;
 mod proof;
+mod scope;
 mod track;
 mod wording;
 
@@ -25,6 +28,7 @@ use std::sync::Arc;
 use super::expectation::{Check, Expectation};
 use super::limit::LimitKind;
 use crate::compact::SortedMap;
+use crate::insight::measurement::ending::Ending;
 use crate::insight::observation::events::kind::FactKind;
 use crate::insight::observation::events::message::limit_name;
 use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
@@ -38,13 +42,14 @@ use crate::sim::fact::{Fact, Limit, Stamped};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
 use crate::sim::time::SimTime;
 
-use blind_spots::Circumstances;
 use event::EventState;
 pub(crate) use event::matches;
+use exposure::Exposure;
 pub(crate) use forbidden::Records;
 use limit::{End, LimitState};
 use liveness::Liveness;
 use metric::MetricState;
+use overruling::Ground;
 use proof::Proof;
 pub(crate) use wording::quantity;
 
@@ -106,6 +111,8 @@ pub struct Judgement {
     pub(crate) plain: Option<String>,
     /// The diff of a failed `log` expectation.
     pub(crate) diff: Option<String>,
+    /// Set if the expectation held in the run as written, but that is not its outcome.
+    pub(crate) ground: Option<Ground>,
 }
 
 /// The evaluator of all expectations of a run.
@@ -121,6 +128,9 @@ pub(crate) struct Judge {
     liveness: Liveness,
     /// The caveats that only the end of the run shows, by index.
     blind_spots: SortedMap<usize, Caveat>,
+    /// Why a limit that has held may not last, by index.
+    forecasts: SortedMap<usize, String>,
+    exposure: Exposure,
 }
 
 /// The observations of one expectation so far.
@@ -131,7 +141,7 @@ enum State {
     Limit(LimitState),
     /// Decided from the logs and the ledger, at the end.
     AtEnd,
-    /// Failed at the start, because its metric does not exist.
+    /// Decided at the start, because its metric does not exist or it is left out.
     Invalid,
 }
 
@@ -190,6 +200,7 @@ impl Judge {
                 decided_at: None,
                 plain: None,
                 diff: None,
+                ground: None,
             });
             let state = match &expectation.check {
                 Check::Metric(check) => {
@@ -205,6 +216,12 @@ impl Judge {
                 Check::Event(check) => State::Event(EventState::new(check, config)),
                 Check::Limit(limit) => State::Limit(LimitState::new(limit)),
                 Check::Log { .. } | Check::No { .. } => State::AtEnd,
+                Check::LeftOut(reason) => {
+                    let observed = format!("nothing, because {reason}");
+                    judge.judgements[index]
+                        .update(Outcome::Inconclusive.with(observed), SimTime::ZERO);
+                    State::Invalid
+                }
             };
             judge.states.push(state);
         }
@@ -218,10 +235,6 @@ impl Judge {
 
     pub(crate) const fn expectations(&self) -> &Arc<[Expectation]> {
         &self.expectations
-    }
-
-    pub(crate) fn ignores_from(&self, index: usize) -> bool {
-        matches!(&self.expectations[index].check, Check::Metric(it) if it.ignores_from)
     }
 
     /// Describes the first limit of the engine that changed the run's course.
@@ -239,6 +252,9 @@ impl Judge {
                 self.limit.get_or_insert((stamped.at, limit));
             }
             self.liveness.observe(stamped);
+            if !self.expectations.is_empty() {
+                self.exposure.observe(stamped, config);
+            }
         }
         for ((expectation, state), judgement) in self.each() {
             let (State::Event(state), Check::Event(check)) = (state, &expectation.check) else {
@@ -275,6 +291,7 @@ impl Judge {
     }
 
     pub(crate) fn read_limits(&mut self, records: Records<'_>) {
+        self.exposure.read_phases(records.simulation);
         for ((_, state), judgement) in self.each() {
             if let State::Limit(state) = state
                 && let Some(decision) = state.read(records)
@@ -384,12 +401,7 @@ impl Judge {
     }
 
     /// Decides what is still pending, records the final values, and finds the last caveats.
-    pub(crate) fn finish(
-        &mut self,
-        records: Records<'_>,
-        monitor: &Monitor,
-        circumstances: Circumstances<'_>,
-    ) {
+    pub(crate) fn finish(&mut self, records: Records<'_>, monitor: &Monitor, ending: &Ending) {
         let simulation = records.simulation;
         let now = simulation.now();
 
@@ -413,7 +425,7 @@ impl Judge {
                     let is_certain = is_over || decision.outcome == Outcome::Failed;
                     (decision, is_certain)
                 }
-                (_, Check::Metric(_) | Check::Event(_) | Check::Limit(_)) => continue,
+                _ => continue,
             };
             let text = match state {
                 State::Metric(state) => state.plain(now),
@@ -434,14 +446,15 @@ impl Judge {
         self.withdraw_unfounded(&proof, monitor);
         self.decide_limits(End {
             proof: &proof,
-            ending: circumstances.ending,
+            ending,
         });
         if simulation.external_producer().is_none() {
             let run = blind_spots::Run {
                 simulation,
                 accounts: records.accounts,
-                circumstances,
+                ending,
             };
+            self.forecasts = run.forecasts(self).collect();
             self.blind_spots = run.caveats(self).into_iter().collect();
         }
     }

@@ -1,6 +1,7 @@
 //! Rolling restarts of brokers. No broker is stopped while another is down or a partition is
 //! under-replicated.
 
+use super::Process;
 use super::heap::{HEAP_CHECK_INTERVAL, UNLIMITED_HEAP};
 use crate::compact::{Sort, push_new};
 use crate::sim::cluster::Cluster;
@@ -80,6 +81,13 @@ impl Cluster {
     /// The brokers that the roll has yet to stop.
     pub(crate) fn brokers_to_roll(&self) -> usize {
         self.roll.waiting.len()
+    }
+
+    /// Whether a roll has a broker to stop, or waits for the last one to serve again.
+    pub(crate) fn is_rolling(&self) -> bool {
+        let is_back = |at| self.broker(at).process == Process::Up && self.is_unfenced(at);
+        let last = self.roll.stops.last();
+        !self.roll.waiting.is_empty() || last.is_some_and(|&(it, _)| !is_back(it))
     }
 
     /// How long the roll needs at its pace so far, with one turn to spare; zero without a roll.

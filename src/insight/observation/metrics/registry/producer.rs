@@ -263,6 +263,11 @@ impl Metric {
             || self.definition().kind == Some(MetricKind::Total)
     }
 
+    /// Whether it describes the present, and not the run so far.
+    pub(crate) fn is_gauge(self) -> bool {
+        !self.is_count() && self.recent().is_none()
+    }
+
     /// Whether it is the Java client's own measure of its waits for `buffer.memory`.
     pub(crate) fn is_buffer_wait(self) -> bool {
         self.definition().name.starts_with("bufferpool-wait")

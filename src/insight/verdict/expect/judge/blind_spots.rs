@@ -1,4 +1,5 @@
-//! Finds harm in a finished run that an expectation seems to cover, but does not count.
+//! Finds harm in a finished run that an expectation seems to cover but does not count, and the
+//! backlogs with which it may not last.
 
 use super::{Judge, Outcome, State};
 use crate::insight::measurement::accounts::thresholds::OWN_WAITS_PARTS;
@@ -13,13 +14,13 @@ use crate::insight::observation::subject::Subject;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind, Doubt};
 use crate::insight::verdict::expect::expectation::{Check, Expectation};
 use crate::insight::verdict::expect::limit::{Limit, LimitKind};
-use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::config::Peer;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
+use crate::text::strings::escaped;
 
 /// A wait that a client's metric leaves out is mentioned from this length on.
 const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
@@ -27,18 +28,10 @@ const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
 /// of the share that fails a limit. A synchronous one with random arrivals can skip a tenth.
 const USUAL_SKIPS_MAX: f64 = 0.5 / OWN_WAITS_PARTS as f64;
 
-/// What the caveats need beside the accounts.
-#[derive(Clone, Copy)]
-pub(crate) struct Circumstances<'a> {
-    pub(crate) ending: &'a Ending,
-    /// Whether a command has killed, stopped or restarted a broker.
-    pub(crate) has_stopped_broker: bool,
-}
-
 pub(super) struct Run<'a> {
     pub(super) simulation: &'a Simulation,
     pub(super) accounts: Accounts<'a>,
-    pub(super) circumstances: Circumstances<'a>,
+    pub(super) ending: &'a Ending,
 }
 
 impl Run<'_> {
@@ -60,7 +53,7 @@ impl Run<'_> {
             };
             let is_unlimited = |it| !is_covered(LimitKind::MinDelivered, it);
             let doubt = match &judge.states[index] {
-                State::Limit(state) => self.of_limit(&state.limit, &is_unlimited),
+                State::Limit(state) => self.of_limit(&state.limit, &is_unlimited, judge),
                 State::Metric(state) => {
                     let metrics = state.limited_until(self.simulation.now());
                     let waits = metrics.filter(|it| it.is_buffer_wait());
@@ -78,9 +71,7 @@ impl Run<'_> {
                     .find_map(|outcome| match outcome {
                         RecordOutcome::Unwritten => self.never_sent(&is_unlimited),
                         RecordOutcome::Reorder => self.split_keys(judge),
-                        RecordOutcome::AcknowledgedLoss => {
-                            self.skipped_offsets(&|_| true).or_else(|| self.weak_acks())
-                        }
+                        RecordOutcome::AcknowledgedLoss => self.skipped_offsets(&|_| true, judge),
                         _ => None,
                     }),
             };
@@ -94,9 +85,10 @@ impl Run<'_> {
         &self,
         limit: &Limit,
         is_unlimited: &dyn Fn(ProducerIndex) -> bool,
+        judge: &Judge,
     ) -> Option<Doubt> {
         let is_selected = |it| limit.selects_producer(it, self.simulation);
-        self.forecast(limit).or_else(|| match limit.kind {
+        self.filling_disk(limit).or_else(|| match limit.kind {
             _ if !limit.is_of_whole_run() => None,
             LimitKind::MinDelivered => self.own_waits(limit),
             // Such an application waits in other calls than send().
@@ -104,9 +96,7 @@ impl Run<'_> {
                 let producer = &self.simulation.config().producers[it.index()];
                 producer.waits_for_results() && is_selected(it) && is_unlimited(it)
             }),
-            LimitKind::MaxLag => self
-                .skipped_offsets(&|name| limit.selects(name))
-                .or_else(|| self.unreadable(limit)),
+            LimitKind::MaxLag => self.skipped_offsets(&|name| limit.selects(name), judge),
             LimitKind::MaxP99 => None,
         })
     }
@@ -132,55 +122,21 @@ impl Run<'_> {
         })
     }
 
-    fn skipped_offsets(&self, is_selected: &dyn Fn(&str) -> bool) -> Option<Doubt> {
+    fn skipped_offsets(&self, is_selected: &dyn Fn(&str) -> bool, judge: &Judge) -> Option<Doubt> {
+        let mut forbidden = judge.expectations.iter().flat_map(Expectation::forbidden);
+        if forbidden.any(|&it| it == RecordOutcome::Skipped) {
+            return None;
+        }
         let simulation = self.simulation;
         simulation.config().group_indices().find_map(|group| {
             let name = names::group(simulation.config(), group);
             let skipped = self.accounts.offsets_skipped(&simulation.group(group));
             (skipped > 0 && is_selected(name)).then(|| Doubt {
                 kind: CaveatKind::OffsetsSkipped,
-                claim: "ignores records that consumers skip".to_owned(),
-                detail: format!(
-                    "`{name}` skipped {}, which no expectation counts",
-                    count(skipped, "offset")
-                ),
+                claim: "ignores records that consumers skip, unlike `no = [\"skipped\"]`"
+                    .to_owned(),
+                detail: format!("`{name}` skipped {}", count(skipped, "offset")),
             })
-        })
-    }
-
-    fn unreadable(&self, limit: &Limit) -> Option<Doubt> {
-        self.accounts.views.groups.iter().find_map(|view| {
-            let name = names::group(self.simulation.config(), view.index);
-            let records = self.accounts.unreadable(view);
-            (records > 0 && limit.selects(name)).then(|| Doubt {
-                kind: CaveatKind::UnreadableRecords,
-                claim: "ignores records above the high watermark".to_owned(),
-                detail: format!(
-                    "`{name}` cannot read {} of partitions below min.insync.replicas",
-                    count(records, "record")
-                ),
-            })
-        })
-    }
-
-    /// A change of leader loses only what is not replicated at that instant, which may be nothing.
-    fn weak_acks(&self) -> Option<Doubt> {
-        let simulation = self.simulation;
-        let is_weak = |&it: &ProducerIndex| {
-            simulation
-                .client_settings(it)
-                .acks()
-                .is_some_and(|acks| acks != Acks::All)
-        };
-        let name = names::service_of(simulation, simulated(simulation).find(is_weak)?);
-        self.circumstances.has_stopped_broker.then(|| Doubt {
-            kind: CaveatKind::WeakAcks,
-            claim: "may hold by chance".to_owned(),
-            detail: format!(
-                "`{name}` lacks acks=all, so a change of leader at another instant can lose its \
-                 records. Set acks=all to prevent that. To test it, delay the followers' links \
-                 before the fault"
-            ),
         })
     }
 
@@ -237,35 +193,50 @@ impl Run<'_> {
         })
     }
 
-    /// A limit that lasts to the end holds only so far if its subject's backlog still rises. So
-    /// does a producer's limit if a disk is going to fill.
-    fn forecast(&self, limit: &Limit) -> Option<Doubt> {
-        if limit.to != SimTime::NEVER {
-            return None;
-        }
-
-        if let Some(backlog) = self.rising_backlog(limit) {
-            return Some(Doubt::so_far(CaveatKind::BacklogRises, backlog));
-        }
-
-        let mut threats = self.circumstances.ending.threats(Hazard::FillingDisk);
-        let disk = threats.next().filter(|_| limit.kind != LimitKind::MaxLag)?;
-        Some(Doubt::so_far(CaveatKind::DiskFills, disk.text.clone()))
+    /// A producer's limit that lasts to the end holds only so far if a disk is going to fill.
+    fn filling_disk(&self, limit: &Limit) -> Option<Doubt> {
+        let applies = limit.to == SimTime::NEVER && limit.kind != LimitKind::MaxLag;
+        let disk = self.ending.threats(Hazard::FillingDisk).next();
+        disk.filter(|_| applies).map(|it| Doubt {
+            kind: CaveatKind::DiskFills,
+            claim: "holds only so far".to_owned(),
+            detail: it.text.clone(),
+        })
     }
 
-    /// Describes the first rising backlog among the limit's subjects.
-    fn rising_backlog(&self, limit: &Limit) -> Option<String> {
-        let simulation = self.simulation;
-        let config = simulation.config();
-        let groups = config.group_indices().filter(|&it| {
-            limit.kind == LimitKind::MaxLag && limit.selects(names::group(config, it))
-        });
-        let producers = simulated(simulation).filter(|&it| limit.selects_producer(it, simulation));
-        let mut subjects = groups
-            .map(Subject::Group)
-            .chain(producers.map(Subject::Producer));
-        subjects.find_map(|subject| {
-            let state = match self.circumstances.ending.trend(subject) {
+    /// For each lasting limit, the first backlog of its clients that is rising or unreadable.
+    pub(super) fn forecasts(&self, judge: &Judge) -> impl Iterator<Item = (usize, String)> {
+        let limits = judge.held_limits();
+        let limits = limits.filter(|&it| judge.is_lasting(it) && judge.depends_on_outage(it));
+        limits.filter_map(move |index| {
+            let is_about = |client| judge.is_about(index, client, self.simulation);
+            let reason = self.unreadable(&is_about);
+            Some((index, reason.or_else(|| self.rising_backlog(&is_about))?))
+        })
+    }
+
+    fn unreadable(&self, is_about: &dyn Fn(Peer) -> bool) -> Option<String> {
+        self.accounts.views.groups.iter().find_map(|view| {
+            let records = self.accounts.unreadable(view);
+            (records > 0 && is_about(Peer::Group(view.index))).then(|| {
+                format!(
+                    "{} cannot read {} of partitions below min.insync.replicas, and its lag does \
+                     not count them",
+                    names::shown(names::group(self.simulation.config(), view.index)),
+                    count(records, "record")
+                )
+            })
+        })
+    }
+
+    fn rising_backlog(&self, is_about: &dyn Fn(Peer) -> bool) -> Option<String> {
+        self.ending.backlogs.values().find_map(|backlog| {
+            let client = match backlog.subject {
+                Subject::Producer(it) => Peer::Producer(it),
+                Subject::Group(it) => Peer::Group(it),
+                _ => return None,
+            };
+            let state = match backlog.trend {
                 Trend::Rising(rise) => format!(
                     "rises by {} records/s",
                     number::per_second(rise.growth.into())
@@ -273,10 +244,12 @@ impl Run<'_> {
                 Trend::Creeping => "still grows".to_owned(),
                 _ => return None,
             };
-            Some(format!(
-                "the backlog of {} {state}; lengthen the run with --until",
-                subject.label(config),
-            ))
+            let subject = escaped(&backlog.subject.label(self.simulation.config()));
+            is_about(client).then(|| {
+                format!(
+                    "the backlog of {subject} {state} at the end; lengthen the run with --until"
+                )
+            })
         })
     }
 }

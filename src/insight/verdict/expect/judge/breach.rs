@@ -1,7 +1,7 @@
 //! What each failed expectation is about, so that a report can lead with the harm behind it.
 
 use super::proof::outcomes_of;
-use super::{Judge, Outcome, State};
+use super::{Judge, State};
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::verdict::expect::expectation::Check;
@@ -36,7 +36,7 @@ impl Judge {
         };
         let mut breaches = Vec::new();
         for (index, expectation) in self.expectations.iter().enumerate() {
-            if expectation.is_lesson || self.judgements[index].outcome != Outcome::Failed {
+            if expectation.is_lesson || !self.judgements[index].fails_as_written() {
                 continue;
             }
             if let State::Limit(state) = &self.states[index] {

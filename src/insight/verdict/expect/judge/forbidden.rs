@@ -80,6 +80,11 @@ impl Records<'_> {
             RecordOutcome::Failed => of_ledger(tally.failed()),
             RecordOutcome::Refused => of_ledger(tally.refused),
             RecordOutcome::Abandoned => of_ledger(tally.abandoned()),
+            RecordOutcome::Skipped => {
+                let groups = simulation.config().group_indices();
+                let skipped = groups.map(|it| self.accounts.offsets_skipped(&simulation.group(it)));
+                Count::new(skipped.sum(), None)
+            }
             RecordOutcome::SplitKey => {
                 let topics = simulation.config().topic_indices();
                 Count::new(

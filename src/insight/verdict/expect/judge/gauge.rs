@@ -83,7 +83,6 @@ impl Gauge {
                     across: *across,
                     window: *window,
                     bound: Bound::Between(f64::NEG_INFINITY, f64::INFINITY),
-                    ignores_from: false,
                     is_last_by_default: false,
                 };
                 MetricState::open(&check, false, sampler, config).ok()

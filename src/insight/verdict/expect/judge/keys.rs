@@ -33,7 +33,7 @@ pub(super) fn topics(check: &Check, config: &Config) -> Vec<TopicIndex> {
             EventKind::Fact(FactKind::OutOfOrderRead) => consumed_topics(config, None).collect(),
             _ => Vec::new(),
         },
-        Check::Log { .. } | Check::No { .. } | Check::Limit(_) => Vec::new(),
+        Check::Log { .. } | Check::No { .. } | Check::Limit(_) | Check::LeftOut(_) => Vec::new(),
     }
 }
 

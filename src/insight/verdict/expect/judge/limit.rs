@@ -16,7 +16,7 @@ use crate::sim::time::{SimSpan, SimTime};
 use crate::text::number;
 use crate::text::strings::escaped;
 pub(super) use figure::End;
-use figure::{Figure, Service};
+use figure::{Figure, Recovery, Service};
 use selection::{Selection, Totals};
 
 /// The time between two updates of a limit's figures during a run.
@@ -32,6 +32,8 @@ pub(super) struct LimitState {
     pub(super) is_closed: bool,
     /// One for each subject that broke the limit at the last update.
     pub(super) breaches: Vec<Breach>,
+    /// Whether one of them would do so even if its waiting records were delivered.
+    pub(super) is_broken: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -53,7 +55,16 @@ impl LimitState {
             next_update: limit.from,
             is_closed: false,
             breaches: Vec::new(),
+            is_broken: false,
         }
+    }
+
+    pub(super) fn retime(&mut self, moved: impl Fn(SimTime) -> SimTime) {
+        if SimTime::ZERO < self.limit.from {
+            self.limit.from = moved(self.limit.from);
+            self.next_update = self.next_update.max(self.limit.from);
+        }
+        self.limit.to = moved(self.limit.to);
     }
 
     pub(super) fn observe(&mut self, groups: &[RecordLatency]) {
@@ -173,7 +184,7 @@ impl LimitState {
         };
         let is_decided = match overall {
             _ if end.is_some() => true,
-            Outcome::Failed => worst.is_monotonic,
+            Outcome::Failed => worst.recovery == Recovery::Nothing,
             _ => self.is_closed && matches!(limit.kind, LimitKind::MaxBlocked | LimitKind::MaxLag),
         };
 
@@ -188,6 +199,7 @@ impl LimitState {
         }
 
         figures.retain(|it| it.outcome(limit) == Outcome::Failed);
+        self.is_broken = figures.iter().any(|it| it.recovery != Recovery::Delivery);
         self.breaches = figures.into_iter().map(|it| it.breach).collect();
         if is_decided {
             overall.with(observed)
@@ -220,7 +232,7 @@ impl PeakLag {
             value,
             text,
             doubt: (!self.is_known && limit.allows(value)).then(|| doubt.to_owned()),
-            is_monotonic: true,
+            recovery: Recovery::Nothing,
             breach: Breach {
                 concern: Concern::Other,
                 subjects: vec![Subject::Group(group)],

@@ -1,6 +1,7 @@
 //! Evaluates metric expectations: reduces the samples of a time window and checks the bound.
 
 mod caveats;
+mod retiming;
 mod text;
 
 use std::collections::BinaryHeap;
@@ -38,8 +39,6 @@ pub(super) struct MetricState {
     /// Whether the last sample of the window has been taken.
     is_closed: bool,
     are_gaps_known: bool,
-    /// The window has a start, although only its last sample counts.
-    ignores_from: bool,
     notes_excursions: bool,
     /// The window ends with the run, and a reading at that time counts even between two samples.
     pub(super) reads_end: bool,
@@ -135,8 +134,7 @@ impl MetricState {
             reads_end: end == SimTime::ZERO + config.duration
                 && !is_average
                 && metrics.iter().all(|it| it.is_instant()),
-            ignores_from: check.ignores_from,
-            notes_excursions: check.is_last_by_default && metrics.iter().copied().all(can_fall),
+            notes_excursions: check.is_last_by_default && metrics.iter().all(|it| it.is_gauge()),
             traffic: (is_rate || is_average).then(Traffic::default),
             window: check.window,
             bound: check.bound,
@@ -483,11 +481,6 @@ fn with_twins(
         }
     }
     track
-}
-
-/// Whether a metric describes the present, and not the run so far.
-fn can_fall(metric: Metric) -> bool {
-    !metric.is_count() && metric.recent().is_none()
 }
 
 /// The time from which samples can affect a window's result.

@@ -265,7 +265,7 @@ impl<'a> Proof<'a> {
                 .at_risk(producers)
                 .or_else(|| self.pending(outcome, producers)),
             O::Aborted => self.open_transactions(producers),
-            O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Repeat => None,
+            O::SplitKey | O::OutOfOrderRead | O::OpenTransaction | O::Repeat | O::Skipped => None,
             _ => self.pending(outcome, producers),
         };
         Unsettled::sum(outcomes.iter().filter_map(of_outcome))

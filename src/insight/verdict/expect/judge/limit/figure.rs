@@ -28,9 +28,18 @@ pub(super) struct Figure {
     pub(super) text: String,
     /// Why the verdict could differ from what the value says, and what to do.
     pub(super) doubt: Option<String>,
-    /// Whether no later event can bring the value back within the limit.
-    pub(super) is_monotonic: bool,
+    pub(super) recovery: Recovery,
     pub(super) breach: Breach,
+}
+
+/// What can bring a value back within its limit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Recovery {
+    Nothing,
+    /// Enough healthy traffic.
+    Dilution,
+    /// The delivery of the records that still wait.
+    Delivery,
 }
 
 impl Figure {
@@ -108,7 +117,7 @@ impl Service<'_> {
             value,
             text,
             doubt: doubt.map(|_| unsettled_text("a blocked send() call", Some(now + wait))),
-            is_monotonic: true,
+            recovery: Recovery::Nothing,
             breach: self.breach(Concern::Other),
         })
     }
@@ -159,7 +168,7 @@ impl Service<'_> {
             doubt: end
                 .filter(|_| self.limit.allows(p99.as_seconds()))
                 .and_then(doubt),
-            is_monotonic: false,
+            recovery: Recovery::Dilution,
             breach: self.breach(Concern::Latency(p99)),
         })
     }
@@ -190,11 +199,19 @@ impl Service<'_> {
             text = format!("{text}; {skipped} more were skipped during its own waits for results");
         }
 
+        let waiting = delivery.unsettled + whole.queued.min(delivery.never_sent);
+        let at_best = (delivery.delivered + waiting) as f64 / delivery.offered as f64;
         Some(Figure {
             value,
             text,
             doubt: end.and_then(|it| self.delivery_doubt(delivery, it)),
-            is_monotonic: self.limit.value >= 1.0 && self.sum(|it| it.counts.failed) > 0,
+            recovery: if self.limit.value >= 1.0 && self.sum(|it| it.counts.failed) > 0 {
+                Recovery::Nothing
+            } else if self.limit.allows(at_best) {
+                Recovery::Delivery
+            } else {
+                Recovery::Dilution
+            },
             breach: self.breach(Concern::Undelivered {
                 has_unsent: delivery.never_sent > 0,
             }),

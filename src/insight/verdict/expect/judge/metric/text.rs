@@ -112,7 +112,6 @@ impl MetricState {
 
     /// A caveat to the outcome of a track, as a suffix for its observed value.
     fn caveat(&self, track: &Track) -> String {
-        let seen = track.seen;
         let reduce = self.reduce();
         match (track.reduced(reduce), self.bound) {
             (None, _) if self.is_closed && track.missing == 0 => {
@@ -121,11 +120,6 @@ impl MetricState {
             (None, _) if self.is_closed => {
                 "; the metric had nothing to measure, so check a count instead".to_owned()
             }
-            (Some(_), _) if self.ignores_from => format!(
-                "; without `reduce`, only the last sample counts (minimum {}, maximum {})",
-                number(seen.min),
-                number(seen.max),
-            ),
             (Some(_), _) if reduce == Reduce::Last && track.missing > 0 => {
                 let span = self.interval.times(track.missing).as_seconds();
                 format!("; the metric had no value in the last {} s", number(span))
@@ -148,5 +142,6 @@ const fn reduce_word(reduce: Reduce) -> &'static str {
         Reduce::Last => "last value",
         Reduce::P99 => "99th percentile",
         Reduce::Sum => "sum",
+        Reduce::FurthestFrom(_) => "worst value",
     }
 }
