@@ -92,7 +92,7 @@ pub(crate) static EXPECT: TableSpec = TableSpec {
         ACROSS,
         AT,
         Field {
-            help: "start of the window, for a limit or with `reduce`; defaults to the start of the run",
+            help: "start of the window, throughout which a gauge must keep its bound; 0s by default",
             ..FROM
         },
         TO,
