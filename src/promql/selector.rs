@@ -70,6 +70,19 @@ impl Selector {
         unmet.map(|it| (&*it.name, (it.op == MatchOp::Equal).then_some(&*it.value)))
     }
 
+    /// Whether a series could match with this value of a label.
+    pub(crate) fn admits(&self, name: &str, value: &str) -> bool {
+        let mut matchers = self.on_labels.iter().map(|(_, it)| it);
+        matchers.all(|it| it.name != name || it.is_match(value))
+    }
+
+    /// The labels that it asks for, each with the value or pattern.
+    pub(crate) fn wanted_labels(&self) -> impl Iterator<Item = (&str, &str)> {
+        let matchers = self.on_labels.iter().map(|(_, it)| it);
+        let positive = matchers.filter(|it| matches!(it.op, MatchOp::Equal | MatchOp::Re(_)));
+        positive.map(|it| (&*it.name, &*it.value))
+    }
+
     /// The number of conditions besides an exact metric name.
     pub(super) fn matchers(&self) -> usize {
         self.on_name.len() + self.on_labels.len()

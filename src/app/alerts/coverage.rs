@@ -224,10 +224,11 @@ fn early_averages(run: &Outcome) -> impl Iterator<Item = String> {
         let query = run.monitor.setup().rule(firing.rule).query.as_ref().ok()?;
         let range = SimSpan::from_millis(query.spans().averaged_ms as u64);
         let name = key(run, firing.rule)?.0;
-        (firing.at < SimTime::ZERO + range).then(|| {
+        let is_counted = run.doubts[&firing.rule].firing.is_none();
+        (is_counted && firing.at < SimTime::ZERO + range).then(|| {
             format!(
                 "{name} averages over {}, but fired on a shorter history; on a real cluster it \
-                 fires later, or not at all",
+                 fires later",
                 show_duration(range)
             )
         })

@@ -2,7 +2,7 @@
 //! same scenario without its faults as a healthy baseline.
 
 use crate::command::units::show_duration;
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, SortedSet};
 use crate::insight::observation::ledger::Tally;
 use crate::insight::observation::monitor::{Doubt, Monitor, RuleId, Setup};
 use crate::insight::verdict::caveat::{Caveat, CaveatKind};
@@ -75,10 +75,20 @@ impl Drill {
             let before = std::mem::replace(&mut reported, now.min(self.end));
             continues(reported.since(before))
         };
+        let setup = &self.scenario.monitor;
+        // The alerts that were seen firing after their averages had a full range.
+        let mut confirmed = SortedSet::new();
         while session.now() < end.min(session.end()) {
-            session.advance_while(end, &mut report).ok()?;
+            let times = setup.alerts().map(|(_, rule)| averaged_at(rule));
+            let next = times
+                .filter(|it| session.now() < *it)
+                .fold(end, SimTime::min);
+            session.advance_while(next, &mut report).ok()?;
+
             let monitor = session.insight().monitor();
-            if end < self.latest && self.is_undecided(monitor, end) {
+            let full = setup.alerts().filter(|(_, rule)| averaged_at(rule) <= next);
+            confirmed.extend(full.map(|it| it.0).filter(|&id| is_firing(monitor, id)));
+            if next == end && end < self.latest && self.is_undecided(monitor, end) {
                 end += monitor.setup().evaluation_interval;
             }
         }
@@ -100,7 +110,7 @@ impl Drill {
             fault: self.fault,
             end: session.now(),
             ledger: session.insight().ledger().total(),
-            doubts: self.doubts(session.insight().monitor(), session.now()),
+            doubts: self.doubts(session.insight().monitor(), session.now(), &confirmed),
             monitor: session.insight().monitor().clone(),
         })
     }
@@ -117,7 +127,12 @@ impl Drill {
 
     /// Adds the doubts that arise because a run has no samples from before its start, or
     /// after its end.
-    fn doubts(&self, monitor: &Monitor, end: SimTime) -> SortedMap<RuleId, Doubt> {
+    fn doubts(
+        &self,
+        monitor: &Monitor,
+        end: SimTime,
+        confirmed: &SortedSet<RuleId>,
+    ) -> SortedMap<RuleId, Doubt> {
         let mut doubts = monitor.doubts();
         for (id, rule) in monitor.setup().alerts() {
             let (Ok(query), Some(doubt)) = (&rule.query, doubts.get_mut(&id)) else {
@@ -157,6 +172,14 @@ impl Drill {
                     .firing
                     .get_or_insert_with(|| reason("range", spans.range_ms));
             }
+            // A fault moves an average further if that has fewer healthy samples.
+            let last = monitor.firings().rfind(|it| it.rule == id);
+            let is_early = last.is_some_and(|it| it.at < averaged_at(rule));
+            if is_early && self.fault.is_some() && !confirmed.contains(&id) {
+                doubt
+                    .firing
+                    .get_or_insert_with(|| reason("average", spans.averaged_ms));
+            }
         }
         doubts
     }
@@ -193,6 +216,12 @@ fn longest_range(setup: &Setup, rule: &Rule, depth: usize) -> SimSpan {
 
 fn is_firing(monitor: &Monitor, rule: RuleId) -> bool {
     monitor.active(rule).is_some_and(|it| it.is_firing)
+}
+
+/// The time at which the rule's longest average has a full range.
+fn averaged_at(rule: &Rule) -> SimTime {
+    let range_ms = rule.query.as_ref().map_or(0, |it| it.spans().averaged_ms);
+    SimTime::from_millis(range_ms as u64)
 }
 
 /// The time at which the run has enough history for the rule's longest range.

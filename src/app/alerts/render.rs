@@ -3,7 +3,7 @@
 use quick_junit::{TestCaseStatus, TestSuite};
 
 use super::coverage::{Coverage, Incident, Page, RuleResult};
-use crate::compact::SortedSet;
+use crate::compact::{SortedMap, SortedSet};
 use crate::report::junit::{document, failure, skipped, test_case};
 use crate::text::number::count;
 use crate::text::strings::{append, escaped};
@@ -93,9 +93,20 @@ fn doubts(coverage: &Coverage) -> Vec<String> {
     unlisted.filter_map(doubt).collect()
 }
 
+/// For each label, the value that the most rules ask for.
 fn label_flags(coverage: &Coverage) -> Vec<String> {
-    let labels: SortedSet<_> = coverage.rules.iter().flat_map(|it| &it.labels).collect();
-    labels.iter().map(|it| format!("--label {it}")).collect()
+    let mut wishes = SortedMap::<&str, SortedMap<&str, usize>>::new();
+    for rule in &coverage.rules {
+        let labels: SortedSet<_> = rule.labels.iter().collect();
+        for (name, value) in labels.iter().filter_map(|it| it.split_once('=')) {
+            *wishes.entry(name).or_default().entry(value).or_default() += 1;
+        }
+    }
+    let flags = wishes.iter().filter_map(|(name, values)| {
+        let (value, _) = values.iter().max_by_key(|(_, rules)| **rules)?;
+        Some(format!("--label {name}={value}"))
+    });
+    flags.collect()
 }
 
 fn summary(coverage: &Coverage, noisy_rules: usize) -> String {

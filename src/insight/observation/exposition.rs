@@ -119,14 +119,21 @@ pub(crate) struct Naming {
 type Sink<'a> = dyn FnMut(&str, &[(&str, &str)], f64) + 'a;
 
 impl Naming {
-    /// Adds `[TARGET:]NAME=VALUE`, replacing an earlier label with the same name.
+    /// Adds `[TARGET:]NAME=VALUE`, unless the label has another value already.
     pub(crate) fn set_label(&mut self, label: &str) -> Result<(), String> {
         let (name, value) = label
             .split_once('=')
             .ok_or("expected NAME=VALUE, such as env=prod")?;
         check_label(name)?;
-        self.labels.retain(|(known, _)| known != name);
-        self.labels.push((name.to_owned(), value.to_owned()));
+        match self.labels.iter().find(|(known, _)| known == name) {
+            None => self.labels.push((name.to_owned(), value.to_owned())),
+            Some((_, earlier)) if earlier == value => {}
+            Some((_, earlier)) => {
+                return Err(escaped(&format!(
+                    "label `{name}` cannot be both `{earlier}` and `{value}`"
+                )));
+            }
+        }
         Ok(())
     }
 

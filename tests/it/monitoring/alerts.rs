@@ -153,8 +153,7 @@ fn alerts_reports_pages_noise_and_unusable_rules() {
         .run("alerts rules.yml stop.toml", 1)
         .has("Watchdog: in stop")
         .has("NoContainer: unknown series")
-        .has("OtherJob: no series matches")
-        .has("add --label job=");
+        .has("OtherJob: no series matches");
     let junit = sandbox.run("alerts rules.yml stop.toml --format junit", 1);
     junit.has("fires without a fault").has("<skipped");
     sandbox.run("alerts stop.toml stop.toml", 2);

@@ -5,10 +5,26 @@ use super::setup::{is_known, known_names};
 use super::{Monitor, RuleId};
 use crate::compact::{SortedMap, SortedSet};
 use crate::promql::rules::{Kind, Rule};
-use crate::promql::{Query, Selector};
+use crate::promql::{Labels, Query, Selector};
 
 /// The passes that propagate doubts through recording rules defined after their readers.
 const PASSES: usize = 4;
+/// The kinds of target beside the brokers and controllers.
+const OTHER_JOBS: [&str; 5] = ["producer", "consumer", "kafka-exporter", "burrow", "node"];
+/// The words by which a metric or a label refers to Kafka.
+const KAFKA: [&str; 3] = ["kafka", "broker", "strimzi"];
+/// The services whose names often have one of those words too.
+const OTHER_SERVICES: [&str; 9] = [
+    "connect",
+    "registry",
+    "ksql",
+    "rest",
+    "proxy",
+    "zookeeper",
+    "mirror",
+    "cruise",
+    "bridge",
+];
 
 /// Why a rule might behave differently on a real cluster.
 #[derive(Clone, Debug, Default)]
@@ -100,45 +116,59 @@ impl Monitor {
     }
 
     /// The labels of scrape targets that a selector requires, and that none of its series has.
+    /// There are none if they would pass Kafka off as another service, or cost a rule its series.
     fn missing_labels(&self, selector: &Selector) -> Vec<String> {
-        const OTHER_JOBS: [&str; 5] = ["producer", "consumer", "kafka-exporter", "burrow", "node"];
-        const OTHER_SERVICES: [&str; 9] = [
-            "connect",
-            "registry",
-            "ksql",
-            "rest",
-            "proxy",
-            "zookeeper",
-            "mirror",
-            "cruise",
-            "bridge",
-        ];
         let series: Vec<_> = self.store.candidates(selector).collect();
         let kind = OTHER_JOBS
-            .iter()
-            .find(|&&job| series.iter().all(|it| it.get("job") == Some(job)));
-        let unmet = selector.unmet_labels(&series);
+            .into_iter()
+            .find(|&job| series.iter().all(|it| it.get("job") == Some(job)));
         // Any other label that the series have, such as `topic`, tells them apart.
-        let unmet = unmet.filter(|(name, _)| {
+        let unmet = selector.unmet_labels(&series).filter(|(name, _)| {
             ["job", "namespace", "env", "kafka_cluster"].contains(name)
                 || series.iter().all(|it| it.get(name).is_none())
         });
-        // Every target has `up`, so a rule on another service's would take the brokers' for it.
-        let unmet = unmet.filter(|&(name, value)| {
-            let job = value
-                .unwrap_or_default()
-                .to_ascii_lowercase()
-                .replace(['-', '_'], "");
-            name != "job" || !OTHER_SERVICES.iter().any(|it| job.contains(it))
-        });
-        let flag = |(name, value): (&str, Option<&str>)| {
-            let value = value.unwrap_or("VALUE");
-            match kind {
-                Some(kind) => format!("{kind}:{name}={value}"),
-                None => format!("{name}={value}"),
-            }
+        let unmet: Vec<_> = unmet
+            .map(|(name, value)| (name, value.unwrap_or("VALUE")))
+            .collect();
+
+        let mentions = |text: &str, words: &[&str]| {
+            let text = text.to_ascii_lowercase().replace(['-', '_'], "");
+            words.iter().any(|it| text.contains(it))
         };
-        unmet.map(flag).collect()
+        let wanted = || selector.wanted_labels();
+        // Every service has `up` and the metrics of its runtime, so only the labels say which is
+        // meant. An environment includes the brokers.
+        let is_about_kafka = kind.is_some()
+            || selector.name().is_some_and(|it| mentions(it, &KAFKA))
+            || wanted().any(|(name, value)| mentions(name, &KAFKA) || mentions(value, &KAFKA))
+            || unmet.iter().all(|(name, _)| name.starts_with("env"));
+        if !is_about_kafka
+            || wanted().any(|(name, value)| name == "job" && mentions(value, &OTHER_SERVICES))
+            || unmet.iter().any(|&label| self.displaces(label, kind))
+        {
+            return Vec::new();
+        }
+
+        let scope = kind.map_or(String::new(), |kind| format!("{kind}:"));
+        let flag = |(name, value): &(&str, &str)| format!("{scope}{name}={value}");
+        unmet.iter().map(flag).collect()
+    }
+
+    /// Whether a rule would lose a series if the targets of a kind got this label.
+    fn displaces(&self, (name, value): (&str, &str), kind: Option<&str>) -> bool {
+        let is_labelled = |series: &Labels| {
+            let job = series.get("job").unwrap_or_default();
+            // Without a kind, `job` labels only the brokers.
+            kind.map_or(name != "job" || !OTHER_JOBS.contains(&job), |it| it == job)
+        };
+        let queries = self.setup.rules().filter_map(|it| it.1.query.as_ref().ok());
+        let selectors = queries.flat_map(Query::selectors);
+        selectors
+            .filter(|it| !it.admits(name, value))
+            .any(|selector| {
+                let mut series = self.store.candidates(selector);
+                series.any(|it| selector.matches(it) && is_labelled(it))
+            })
     }
 
     /// Why a selector matches nothing, if a real cluster may differ in that.

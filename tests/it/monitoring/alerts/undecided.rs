@@ -82,7 +82,58 @@ fn a_range_longer_than_the_scraped_history_is_noted_in_the_report() {
     let report = sandbox.run("alerts r.yml stop.toml", 3);
     report
         .has("its range of 1h reaches back")
-        .has("A1 averages over 1h");
+        .has("its average of 1h reaches back");
+}
+
+#[test]
+fn an_average_catches_an_incident_only_if_it_fires_with_a_full_range() {
+    let sandbox = with_alerts(&["avg_over_time(up[10m]) < 0.7"]);
+    sandbox
+        .run("alerts r.yml stop.toml", 0)
+        .has("A0 averages over 10m");
+
+    // An outage of 60 s is three quarters of the first 80 s, but a tenth of 10 minutes.
+    let outage = r#"--set 'timeline.1.do="broker stop 2 --for 60s"'"#;
+    sandbox
+        .run(&format!("alerts r.yml stop.toml {outage}"), 3)
+        .has("its average of 10m reaches back");
+}
+
+#[test]
+fn a_suggested_label_is_of_kafka_and_costs_no_rule_its_series() {
+    let under_replicated = "kafka_server_replicamanager_underreplicatedpartitions";
+    let of_job = format!(r#"{under_replicated}{{job="events"}} > 0"#);
+    let of_env = |env| format!(r#"{under_replicated}{{env="{env}"}} > 0"#);
+    let [prod, test] = ["prod", "test"].map(of_env);
+    let cases: [(&[&str], &[&str]); 6] = [
+        (&[r#"up{job="kafka"} == 0"#], &["job=kafka"]),
+        (&[&of_job], &["job=events"]),
+        (&[r#"up{job="mail"} == 0"#, r#"up{app="db"} == 0"#], &[]),
+        (&[r#"up{job="kafka-connect",env="prod"} == 0"#], &[]),
+        (&[r#"up{job="kafka-broker"} == 0"#, &of_job], &[]),
+        (&[&prod, &test, &prod], &["env=prod"]),
+    ];
+    for (exprs, expected) in cases {
+        let alerts = sandbox();
+        let rules = exprs.iter().map(|it| format!("{{alert: A, expr: '{it}'}}"));
+        let rules = rules.collect::<Vec<_>>().join(", ");
+        alerts.write("r.yml", format!("groups: [{{name: g, rules: [{rules}]}}]"));
+        let mut command = alerts.command("alerts r.yml stop.toml --naming jmx");
+        let text = String::from_utf8(command.output().unwrap().stdout).unwrap();
+        let flags = text.lines().filter_map(|it| it.strip_prefix("  --label "));
+        assert!(text.contains("Rules without data"), "{text}");
+        assert_eq!(flags.collect::<Vec<_>>(), expected, "{text}");
+    }
+}
+
+#[test]
+fn a_label_cannot_have_two_values() {
+    let sandbox = with_alerts(&["up == 0"]);
+    let line = "alerts r.yml stop.toml --label job=a";
+    sandbox
+        .run(&format!("{line} --label job=b"), 2)
+        .has("cannot be both `a` and `b`");
+    sandbox.run(&format!("{line} --label job=a --label producer:job=b"), 0);
 }
 
 #[test]
