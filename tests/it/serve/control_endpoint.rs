@@ -185,6 +185,32 @@ fn a_requested_fault_must_reach_the_application() {
 }
 
 #[test]
+fn an_outcome_that_the_client_does_not_guarantee_is_inconclusive_after_a_fault_that_risks_it() {
+    let expectations = "[[expect]]\nname = 'kept'\nno = ['acknowledged-loss']\n\
+        [[expect]]\nname = 'once'\nno = ['duplicate']\n";
+    // The client has acks=1 and no idempotence.
+    for (fault, doubts) in [
+        ("broker slow 1 1ms", [false, false]),
+        ("broker kill 2", [false, false]),
+        ("link reset real-app 1", [false, true]),
+        ("broker kill 1", [true, true]),
+    ] {
+        let served = Served::start(expectations, "");
+        produce(&served.bootstrap);
+        assert_eq!(served.post("/settle").0, 200);
+        // The follower has the record by then, so this run loses nothing.
+        thread::sleep(Duration::from_millis(600));
+        assert_eq!(served.command(fault).0, 200, "{fault}");
+        assert_eq!(served.post("/settle").0, 200);
+        assert_eq!(
+            ["kept", "once"].map(|it| served.doubts(it)),
+            doubts,
+            "{fault}"
+        );
+    }
+}
+
+#[test]
 fn a_test_whose_only_fault_command_is_rejected_is_inconclusive() {
     let served = Served::start("", "");
     produce(&served.bootstrap);
