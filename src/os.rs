@@ -1,6 +1,7 @@
 //! Operating system access: files, directories, exit codes, standard error, progress and signals.
 
 mod console;
+mod content;
 mod destination;
 mod exit;
 pub mod home;
@@ -12,6 +13,6 @@ pub(crate) mod task;
 
 pub use console::Paint;
 pub(crate) use console::{paint_for, print_error};
-pub(crate) use destination::protect_inputs;
-pub(crate) use destination::{check_extension, open_output};
+pub(crate) use content::{Content, is_scenario};
+pub(crate) use destination::{check_output, format_of, open_output, output_format, protect_inputs};
 pub(crate) use exit::Exit;

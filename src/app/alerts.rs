@@ -11,14 +11,14 @@ use std::sync::atomic::AtomicBool;
 use clap::{Args, ValueEnum};
 
 use super::batch::pool::{self, Pool};
+use super::options;
 use super::options::monitor::MonitorOptions;
-use super::options::{self, Defaulted, suggest_format};
 use super::placement::{ClusterOptions, Placed, Skipped};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::compact::Sort;
 use crate::os::progress::{bar, interrupt_flag};
-use crate::os::{Exit, interrupt, open_output};
+use crate::os::{Exit, interrupt, open_output, output_format};
 use crate::scenario::{Overrides, Scenario, Source, library, open, select};
 use crate::sim::config::DURATION_MAX;
 use crate::sim::time::SimSpan;
@@ -55,9 +55,9 @@ pub(crate) struct AlertsArgs {
     /// Override a value in every scenario, such as prometheus.scrape-interval=30s.
     #[arg(long, value_name = "PATH=VALUE")]
     set: Vec<String>,
-    /// Report format.
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
-    format: Defaulted<Format>,
+    /// Report format; by default the extension of --output, or text.
+    #[arg(long, value_name = "FORMAT", value_enum)]
+    format: Option<Format>,
     /// Write the report to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -77,23 +77,19 @@ enum Format {
 impl AlertsArgs {
     /// Runs the scenarios and writes the report.
     pub(crate) fn run(&self) -> Result<Exit, Exit> {
-        suggest_format(
-            self.output.as_deref(),
-            self.format.is_given,
-            &["json", "xml"],
-        );
+        let format = output_format(self.format, self.output.as_deref())?;
         let (sources, skipped) = sources(self).map_err(refuse)?;
         let scenarios = load(&sources, self).map_err(refuse)?;
         let interrupted = interrupt_flag();
         let inputs = scenarios.iter().flat_map(|(it, _)| it.files());
-        let destination = open_output(self.output.as_deref(), inputs)?;
+        let destination = open_output(self.output.as_deref(), format, inputs)?;
         let drills = scenarios
             .iter()
             .flat_map(|(it, length)| Drill::of(it, *length, self.max_time));
         let outcomes =
             run_all(&drills.collect::<Vec<_>>(), &interrupted).ok_or(Exit::Interrupted)?;
         let coverage = Coverage::of(&outcomes, skipped);
-        let text = match self.format.value {
+        let text = match format {
             Format::Text => render::text(&coverage),
             Format::Json => format!("{:#}\n", serde_json::json!(coverage)),
             Format::Junit => render::junit(&coverage),

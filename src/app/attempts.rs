@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::os::Content;
 use crate::os::home;
 use crate::os::output::{Destination, WriteError};
 use crate::rehearsal::debrief::Debrief;
@@ -135,7 +136,7 @@ pub fn remember(
 
     let mut text = serde_json::to_string_pretty(&attempts).unwrap_or_default();
     text.push('\n');
-    Destination::file(file)?.write(&text)
+    Destination::file(file, Content::Json)?.write(&text)
 }
 
 /// A message that compares this attempt with the previous one at the same incident.

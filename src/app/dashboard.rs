@@ -2,6 +2,7 @@
 
 mod demo;
 
+use std::cell::Cell;
 use std::io::{self, IsTerminal};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -12,12 +13,13 @@ use super::options::screen::ScreenOptions;
 use super::{print, refuse, unwritten_to};
 use crate::os::home::{self, State};
 use crate::os::output::Destination;
-use crate::os::{Exit, print_error};
+use crate::os::{Content, Exit, print_error};
 use crate::recording::saved;
 use crate::recording::screenshot::ansi;
 use crate::report::serve::Exporter;
 use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
+use crate::text::strings::escaped;
 use crate::tui::frontend::event_loop::{self, Cue, Library};
 use crate::tui::frontend::input_log::InputLog;
 use crate::tui::frontend::picker::Activity;
@@ -76,14 +78,8 @@ pub(crate) fn browse(
     extras: Extras<'_>,
 ) -> Result<(Outcome, Option<Activity>), Exit> {
     static PANIC_LOG: Once = Once::new();
-    if let Start::Run(session) = &start
-        && session.scenario().path.is_some()
-        && !session.scenario().is_blind()
-        && extras.lesson.is_none()
-    {
-        for note in session.scenario().run_notes() {
-            print_error(&note.rendered);
-        }
+    if extras.lesson.is_none() {
+        print_notes(&start);
     }
     let reload = start.loader();
     let is_watched = has_terminal() || extras.exporter.is_some();
@@ -92,10 +88,14 @@ pub(crate) fn browse(
         arguments: extras.arguments,
         config_file: config_file.as_deref(),
     };
-    let save_demo = |log: &InputLog, run: &_, wanted: &_| {
+    let save_demo = |log: &InputLog, run: &_, wanted: (&Path, Content)| {
         let command = |size, file: &Path| demo::command(&log.first, size, file, invocation);
         saved::save(log, run, wanted, command)
     };
+    let state = State::open(home::state_folder().filter(|_| has_terminal()));
+    // Held back until the terminal is restored.
+    let farewell = Cell::new(None);
+    let on_close = |run: &Run| farewell.set(keep(run, &state).or(farewell.take()));
     let launch = Launch {
         settings: screen.settings()?,
         checklist: extras.checklist,
@@ -109,10 +109,11 @@ pub(crate) fn browse(
             (Start::Picker, Some(library)) => library.load,
             _ => &reload,
         },
-        state: &State::open(home::state_folder().filter(|_| has_terminal())),
+        state: &state,
         config_file: config_file.as_deref(),
         exporter: extras.exporter,
         observer: extras.observer.unwrap_or(&|_| {}),
+        on_close: &on_close,
         save_demo: Some(&save_demo),
         save_screenshot: Some(crate::recording::screenshot::save),
     };
@@ -131,7 +132,36 @@ pub(crate) fn browse(
     if let Some(frame) = &outcome.last_frame {
         let _printed = print(&ansi::render(frame));
     }
+    if let Some(message) = farewell.take() {
+        print_error(&escaped(&message));
+    }
     Ok((outcome, activity))
+}
+
+/// Prints the notes on a scenario file, which stay in the terminal after the run.
+fn print_notes(start: &Start) {
+    if let Start::Run(session) = start
+        && session.scenario().path.is_some()
+        && !session.scenario().is_blind()
+    {
+        for note in session.scenario().run_notes() {
+            print_error(&note.rendered);
+        }
+    }
+}
+
+/// Saves a run that has typed commands in the state directory, and returns the message about it.
+fn keep(run: &Run, state: &State) -> Option<String> {
+    let file = state.file("last-run.toml")?;
+    let mut branches = std::iter::once(&run.session).chain(&run.other);
+    let kept = branches.find(|it| it.is_worth_keeping())?.keep(&file);
+    Some(match kept {
+        Ok(()) => format!(
+            "To open this run with your commands again: kdrill run {}",
+            shell_words::quote(&file.to_string_lossy())
+        ),
+        Err(error) => format!("warning: your commands were not kept: {error}"),
+    })
 }
 
 /// Reads input lines on a thread, because reading blocks. It leaves line editing to the terminal,

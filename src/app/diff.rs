@@ -13,14 +13,14 @@ use std::process::ExitCode;
 use clap::{Args, ValueEnum};
 
 use super::dashboard::{self, Extras};
+use super::options;
 use super::options::screen::ScreenOptions;
-use super::options::{self, suggest_format};
 use super::placement::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
 use crate::command::units::duration;
 use crate::insight::comparison::{Summary, changes};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
-use crate::os::{Exit, interrupt, open_output};
+use crate::os::{Exit, interrupt, open_output, output_format};
 use crate::report::Report;
 use crate::report::summary::SummaryTable;
 use crate::scenario::{Scenario, Source, secrets, select};
@@ -63,7 +63,7 @@ pub(crate) struct DiffArgs {
     /// Run without the dashboard and print the differences.
     #[arg(long)]
     headless: bool,
-    /// Report format; implies --headless.
+    /// Report format; by default the extension of --output, or text. Implies --headless.
     #[arg(long, value_name = "FORMAT", value_enum)]
     format: Option<Format>,
     /// Write the report to FILE atomically; implies --headless.
@@ -79,10 +79,9 @@ pub(crate) struct DiffArgs {
 }
 
 /// A diff report format.
-#[derive(Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Format {
     /// Human-readable text.
-    #[default]
     Text,
     /// JSON with every value that differs.
     Json,
@@ -100,12 +99,12 @@ pub(crate) struct Side {
 impl DiffArgs {
     /// Uses the dashboard on a terminal, unless an option asks for a report.
     pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
-        suggest_format(self.output.as_deref(), self.format.is_some(), &["json"]);
+        let format = output_format(self.format, self.output.as_deref())?;
         let (a, b) = open_sides(self).map_err(refuse)?;
         let wants_report =
             self.headless || self.format.is_some() || self.output.is_some() || self.is_brief;
         if wants_report || !dashboard::has_terminal() || self.screen.is_plain() {
-            return report(self, a, b).map(Into::into);
+            return report(self, format, a, b).map(Into::into);
         }
         let both = Start::Pair(Box::new(
             [a, b].map(|it| Session::open(it, Memory::Snapshots)),
@@ -116,10 +115,13 @@ impl DiffArgs {
 }
 
 /// Runs both scenarios and writes their differences.
-fn report(args: &DiffArgs, a: Scenario, b: Scenario) -> Result<Exit, Exit> {
-    let format = args.format.unwrap_or_default();
+fn report(args: &DiffArgs, format: Format, a: Scenario, b: Scenario) -> Result<Exit, Exit> {
     let interrupted = interrupt_flag();
-    let destination = open_output(args.output.as_deref(), a.files().iter().chain(b.files()))?;
+    let destination = open_output(
+        args.output.as_deref(),
+        format,
+        a.files().iter().chain(b.files()),
+    )?;
     let mut pair = Pair::new(
         Session::open(a, Memory::Snapshots),
         Session::open(b, Memory::Snapshots),

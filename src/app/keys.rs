@@ -24,11 +24,10 @@ use std::path::{Path, PathBuf};
 use clap::builder::TypedValueParser;
 use clap::{Args, ValueEnum};
 
-use super::options::{Defaulted, suggest_format};
 use super::refuse;
 use crate::import::keys::FORMATS;
 use crate::kafka::serializer::KeySerializer;
-use crate::os::Exit;
+use crate::os::{Exit, format_of, output_format};
 
 /// The maximum number of partitions.
 const PARTITIONS_MAX: u32 = 1_000_000;
@@ -73,9 +72,9 @@ pub struct KeysArgs {
     /// json.
     #[arg(short, long, value_name = "N|all", value_parser = listed)]
     list: Option<ListedKeys>,
-    /// Output format.
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
-    format: Defaulted<Format>,
+    /// Output format; by default the extension of --output, or text.
+    #[arg(long, value_name = "FORMAT", value_enum)]
+    format: Option<Format>,
     /// Write the output to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -110,11 +109,7 @@ enum ListedKeys {
 impl KeysArgs {
     /// Maps the keys and writes the result.
     pub fn run(&self) -> Result<Exit, Exit> {
-        suggest_format(
-            self.output.as_deref(),
-            self.format.is_given,
-            &["json", "csv"],
-        );
+        output_format(self.format, self.output.as_deref())?;
         if let Some(grow) = self.grow.filter(|grow| *grow <= self.partitions) {
             return Err(refuse(format!(
                 "error: a topic with {} partitions cannot grow to {grow}: Kafka only adds partitions",
@@ -124,6 +119,10 @@ impl KeysArgs {
         rows::write(self)
     }
 
+    fn format(&self) -> Format {
+        format_of(self.format, self.output.as_deref())
+    }
+
     /// The file with a key in each line, where `-` is standard input; `None` if keys are given.
     fn file(&self) -> Option<&Path> {
         let file = self.file.as_deref().unwrap_or(Path::new("-"));
@@ -131,8 +130,8 @@ impl KeysArgs {
     }
 
     /// The maximum number of keys that are listed individually.
-    const fn listed_max(&self) -> u64 {
-        match (self.list, self.format.value) {
+    fn listed_max(&self) -> u64 {
+        match (self.list, self.format()) {
             (Some(ListedKeys::First(most)), _) => most,
             (None, Format::Text) => LISTED_IN_TEXT,
             (None | Some(ListedKeys::All), _) => u64::MAX,

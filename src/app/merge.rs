@@ -9,7 +9,7 @@ use super::batch::shards::Shards;
 use super::options::screen::AppearanceOptions;
 use super::sweep::{self, SweepFormat};
 use super::{refuse, swarm};
-use crate::os::{Exit, protect_inputs};
+use crate::os::{Content, Exit, check_output, protect_inputs};
 
 const HELP: &str = "Exit codes: those of the sweep or swarm; 2 if a shard is missing, \
     incomplete, repeated or mismatched.";
@@ -43,6 +43,7 @@ impl MergeArgs {
         let output = self.output.as_deref();
         let results = self.results.as_deref();
         sweep::check_output((self.format, output), &self.appearance)?;
+        check_output(results, &[Content::JsonLines])?;
         let settings = self.appearance.settings()?;
         protect_inputs(output, &self.files)?;
         let shards = Shards::check(&self.files).map_err(refuse)?;

@@ -8,10 +8,7 @@ pub(crate) mod monitor;
 pub(crate) mod screen;
 
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::Path;
 
-use crate::os::output::has_extension;
-use crate::os::print_error;
 use crate::scenario::Overrides;
 
 pub(crate) use defaulted::{Defaulted, DefaultedParser};
@@ -22,19 +19,6 @@ pub(crate) fn overrides(seed: Option<u64>, set: &[String], implied: &[Vec<String
         seed,
         set: [set, &implied.concat()].concat(),
         ..Overrides::default()
-    }
-}
-
-/// Notes an output file whose name has one of these `extensions` of formats, for a subcommand in
-/// which only `--format` selects one.
-pub(crate) fn suggest_format(output: Option<&Path>, has_format: bool, extensions: &[&str]) {
-    let output = output.filter(|_| !has_format);
-    let is_named = |extension: &&&str| output.is_some_and(|it| has_extension(it, extension));
-    if let Some(&found) = extensions.iter().find(is_named) {
-        let format = if found == "xml" { "junit" } else { found };
-        print_error(&format!(
-            "note: the report is text, although the file ends in .{found}; add --format {format}"
-        ));
     }
 }
 

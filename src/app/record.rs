@@ -13,9 +13,8 @@ use super::options::{self, Defaulted, DefaultedParser};
 use super::placement::ClusterOptions;
 use super::{refuse, unwritten};
 use crate::command::units::duration;
-use crate::os::output::has_extension;
 use crate::os::progress::{interrupt_flag, supervise};
-use crate::os::{Exit, check_extension, open_output, print_error, protect_inputs};
+use crate::os::{Content, Exit, check_output, open_output, print_error, protect_inputs};
 use crate::recording::fix::Wanted;
 use crate::recording::journal::{self, Journal};
 use crate::recording::spec::{Direction, Encoding, RecordingSpec};
@@ -73,7 +72,7 @@ pub(crate) struct RecordArgs {
     appearance: AppearanceOptions,
     /// Asciicast format version.
     #[arg(long, value_name = "VERSION", default_value = "v2")]
-    asciicast: Defaulted<Asciicast>,
+    asciicast: Asciicast,
     /// Write the output to FILE atomically; a name ending in .gif selects an animated GIF.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -114,10 +113,12 @@ impl RecordArgs {
             &self.cluster.on,
         ];
         protect_inputs(output, inputs.into_iter().flatten())?;
-        // An asciicast is a sequence of JSON lines.
-        let extensions = ["gif", "cast", "json", "jsonl"];
-        check_extension(output.filter(|_| !self.asciicast.is_given), &extensions)?;
-        let request = self.request()?;
+        check_output(output, &[Content::Cast, Content::Gif])?;
+        let content = match output {
+            Some(path) if Content::Gif.is_named_by(path) => Content::Gif,
+            _ => Content::Cast,
+        };
+        let request = self.request(content == Content::Gif)?;
         let Replay {
             session,
             journal,
@@ -126,7 +127,7 @@ impl RecordArgs {
 
         let interrupted = interrupt_flag();
         let inputs = session.scenario().files().iter().chain([&self.scenario]);
-        let destination = open_output(output, inputs)?;
+        let destination = open_output(output, content, inputs)?;
         let supervision = supervise(&session.scenario().name, Some(interrupted.clone()));
         let recording = Recording::of(session, journal, &request, &interrupted)?;
         drop(supervision);
@@ -146,13 +147,9 @@ impl RecordArgs {
     }
 
     /// Reads the key script and the settings.
-    fn request(&self) -> Result<RecordingSpec, Exit> {
+    fn request(&self, is_gif: bool) -> Result<RecordingSpec, Exit> {
         let script = self.keys.as_deref().map(Script::read).transpose();
         let script = script.map_err(refuse)?.unwrap_or_default();
-        let is_gif = self
-            .output
-            .as_ref()
-            .is_some_and(|it| has_extension(it, "gif"));
         let scale = self.scale.check(is_gif, self.size)?;
         let fix = self.fix.as_deref().map(Wanted::parse).transpose();
         let direction = match fix.map_err(refuse)? {
@@ -164,7 +161,7 @@ impl RecordArgs {
             let keeps_fps = self.fps.is_given;
             Encoding::Gif { scale, keeps_fps }
         } else {
-            Encoding::Cast(self.asciicast.value)
+            Encoding::Cast(self.asciicast)
         };
         Ok(RecordingSpec {
             size: self.size,

@@ -25,7 +25,7 @@ use super::placement::{ClusterOptions, begin_from, open_rehearsal, own_cluster, 
 use super::runbook::{ChecklistOptions, Maintenance};
 use super::{draw, refuse, unwritten};
 use crate::os::output::Destination;
-use crate::os::{Exit, open_output, protect_inputs};
+use crate::os::{Content, Exit, check_output, open_output, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::debrief::page::Page;
@@ -132,6 +132,7 @@ impl RehearseArgs {
         if self.list {
             return Ok(list::print(self.level, self.format).into());
         }
+        check_output(self.debrief.as_deref(), &[Content::Markdown])?;
         let checklist = self.runbook.open(has_terminal(), self.debrief.as_deref())?;
         if self.serve_metrics.is_some() && !self.is_interactive() {
             return Err(refuse(
@@ -164,7 +165,8 @@ impl RehearseArgs {
         inputs: impl IntoIterator<Item = &'a PathBuf>,
     ) -> Result<Option<Destination>, Exit> {
         let file = self.debrief.as_deref();
-        file.map(|_| open_output(file, inputs)).transpose()
+        file.map(|_| open_output(file, Content::Markdown, inputs))
+            .transpose()
     }
 
     fn is_interactive(&self) -> bool {

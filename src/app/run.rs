@@ -17,13 +17,13 @@ use super::catalog::ListArgs;
 use super::dashboard::{self, has_terminal};
 use super::options::monitor::MonitorOptions;
 use super::options::screen::ScreenOptions;
-use super::options::{self, address, suggest_format};
+use super::options::{self, address};
 use super::placement::ClusterOptions;
 use super::refuse;
 use crate::command::units::duration;
 use crate::experiment::replay::Budget;
 use crate::insight::observation::events::kind::FactKind;
-use crate::os::Exit;
+use crate::os::{Content, Exit, check_output, format_of, output_format};
 use crate::report::{Format, Verbosity};
 use crate::scenario::{Overrides, select};
 use crate::sim::time::{SimSpan, SimTime};
@@ -58,7 +58,7 @@ pub(crate) struct RunArgs {
     /// a wildcard.
     #[arg(long = "metric", value_name = "PATH")]
     metrics: Vec<String>,
-    /// Report format; implies --headless.
+    /// Report format; by default the extension of --output, or text. Implies --headless.
     #[arg(long, value_name = "FORMAT", value_enum)]
     format: Option<Format>,
     /// Write the report to FILE atomically; implies --headless.
@@ -122,11 +122,8 @@ pub(crate) struct RunArgs {
 impl RunArgs {
     /// Uses the dashboard on a terminal, unless an option asks for a report.
     pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
-        suggest_format(
-            self.output.as_deref(),
-            self.format.is_some(),
-            &["json", "xml", "csv"],
-        );
+        output_format(self.format, self.output.as_deref())?;
+        check_output(self.trace.as_deref(), &[Content::JsonLines])?;
         if self.scenarios.is_empty() && !self.monitor.rules.is_empty() {
             return Err(refuse("error: --rules needs a scenario"));
         }
@@ -207,7 +204,7 @@ impl RunArgs {
     }
 
     fn format(&self) -> Format {
-        self.format.unwrap_or_default()
+        format_of(self.format, self.output.as_deref())
     }
 
     /// The time of `--until`.

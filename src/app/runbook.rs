@@ -17,12 +17,11 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 
 use super::options::monitor::MonitorOptions;
-use super::options::{Defaulted, suggest_format};
 use super::placement::ClusterOptions;
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::os::progress::{supervise, termination_flag};
-use crate::os::{Exit, open_output, print_error, protect_inputs};
+use crate::os::{Exit, open_output, output_format, print_error, protect_inputs};
 use crate::rehearsal::Mode;
 use crate::runbook::{Runbook, Variable};
 use crate::scenario::{self, Overrides, Scenario, Source, select};
@@ -81,9 +80,9 @@ pub(crate) struct RunbookArgs {
     /// Print the whole text report on a terminal too, with each command's output.
     #[arg(short, long)]
     verbose: bool,
-    /// Report format.
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
-    format: Defaulted<Format>,
+    /// Report format; by default the extension of --output, or text.
+    #[arg(long, value_name = "FORMAT", value_enum)]
+    format: Option<Format>,
     /// Write the report to FILE atomically.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -179,11 +178,7 @@ impl ChecklistOptions {
 impl RunbookArgs {
     /// Plays the runbook and writes the report.
     pub(crate) fn run(&self) -> Result<Exit, Exit> {
-        suggest_format(
-            self.output.as_deref(),
-            self.format.is_given,
-            &["json", "xml"],
-        );
+        let format = output_format(self.format, self.output.as_deref())?;
         let runbook = self.selection.open(&self.file).map_err(refuse)?;
         let commands = runbook.commands().count();
         if commands == 0 {
@@ -195,13 +190,13 @@ impl RunbookArgs {
         let stage = self.load(commands).map_err(refuse)?;
         let scenario = &stage.scenario;
         let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
-        let destination = open_output(self.output.as_deref(), inputs)?;
+        let destination = open_output(self.output.as_deref(), format, inputs)?;
         let supervision = supervise(&scenario.name, Some(termination_flag()));
         let report = play::play(runbook, &stage, self)?;
         drop(supervision);
         // The files that commands read are known only now.
         protect_inputs(self.output.as_deref(), [])?;
-        let text = match self.format.value {
+        let text = match format {
             Format::Text if destination.is_terminal() && !self.verbose => {
                 render::brief(&report, "`--verbose` shows each of them.")
             }

@@ -18,8 +18,8 @@ use crate::import::cluster::offsets::{self, Traffic};
 use crate::import::cluster::{Cluster, Outcome};
 use crate::kafka::config::catalog::Component;
 use crate::os::input::{self, FileKind};
-use crate::os::output::{Destination, folder_of};
-use crate::os::{Exit, print_error};
+use crate::os::output::folder_of;
+use crate::os::{Content, Exit, check_output, open_output, print_error};
 use crate::scenario::guesses::MARK;
 use crate::scenario::{Source, open_in};
 use crate::sim::time::SimSpan;
@@ -63,21 +63,18 @@ pub(crate) struct NewArgs {
 
 impl NewArgs {
     /// Writes a new scenario. Notes about its inputs go to standard error.
-    pub(crate) fn run(&self) -> Exit {
+    pub(crate) fn run(&self) -> Result<Exit, Exit> {
         let output = self.output.as_deref().unwrap_or(Path::new("-"));
-        let text = if output.exists() && !is_stream(output) {
-            Err(about(
-                output,
-                "it already exists; choose another name, or remove it first",
-            ))
-        } else {
-            scenario(self, &folder_of_output(output))
-        };
-        match text.map(|text| Destination::file(output)?.write(&text)) {
-            Ok(Ok(())) => Exit::Held,
-            Ok(Err(error)) => unwritten(error),
-            Err(problem) => refuse(problem),
+        if output.exists() && !is_stream(output) {
+            let why = "it already exists; choose another name, or remove it first";
+            return Err(refuse(about(output, why)));
         }
+        check_output(Some(output), &[Content::Toml])?;
+
+        let text = scenario(self, &folder_of_output(output)).map_err(refuse)?;
+        let destination = open_output(Some(output), Content::Toml, [])?;
+        destination.write(&text).map_err(unwritten)?;
+        Ok(Exit::Held)
     }
 }
 

@@ -21,12 +21,12 @@ use super::dashboard::{self, Extras, has_terminal};
 use super::options::focus::FocusOptions;
 use super::options::monitor::MonitorOptions;
 use super::options::screen::{AppearanceOptions, ScreenOptions};
-use super::options::{self, address, suggest_format};
+use super::options::{self, address};
 use super::{refuse, unwritten};
 use crate::command::units;
 use crate::insight::observation::real_clients::TimelineStart;
 use crate::os::progress::supervise;
-use crate::os::{Exit, open_output, print_error};
+use crate::os::{Exit, open_output, output_format, print_error};
 use crate::report::serve::Exporter;
 use crate::report::{Format, Outcome, Presentation, Report, Verbosity, render};
 use crate::scenario::served::{ADDED_PRODUCER, with_added_producer};
@@ -65,7 +65,7 @@ pub(crate) struct ServeArgs {
     /// Override a scenario value, such as scenario.duration=10m.
     #[arg(long, value_name = "PATH=VALUE")]
     set: Vec<String>,
-    /// Report format; implies --headless.
+    /// Report format; by default the extension of --output, or text. Implies --headless.
     #[arg(long, value_name = "FORMAT", value_parser = format())]
     format: Option<Format>,
     /// Write the report to FILE atomically; implies --headless.
@@ -263,11 +263,7 @@ fn watch(suite: &Suite<'_>, screen: &ScreenOptions) -> Result<Exit, Exit> {
 
 impl ServeArgs {
     pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
-        suggest_format(
-            self.output.as_deref(),
-            self.format.is_some(),
-            &["json", "xml", "csv"],
-        );
+        let format = output_format(self.format, self.output.as_deref())?;
         let screen = ScreenOptions {
             appearance: self.appearance.clone(),
             ..ScreenOptions::default()
@@ -292,9 +288,7 @@ impl ServeArgs {
             if self.suite.watch {
                 return watch(&suite, &screen).map(Into::into);
             }
-            return suite
-                .run(self.format.unwrap_or_default(), self.output.as_deref())
-                .map(Into::into);
+            return suite.run(format, self.output.as_deref()).map(Into::into);
         };
         let (session, mut server) =
             self.server
@@ -305,7 +299,7 @@ impl ServeArgs {
             let outcome = show(session, serve, &screen, exporter.as_ref())?;
             return Ok(outcome.exit.code().into());
         }
-        self.headless(session, server, exporter.as_ref())
+        self.headless(session, server, format, exporter.as_ref())
             .map(Into::into)
     }
 
@@ -314,11 +308,11 @@ impl ServeArgs {
         &self,
         mut session: Session,
         mut server: Server,
+        format: Format,
         exporter: Option<&Exporter>,
     ) -> Result<Exit, Exit> {
-        let format = self.format.unwrap_or_default();
         let termination = Termination::listen();
-        let destination = open_output(self.output.as_deref(), session.files())?;
+        let destination = open_output(self.output.as_deref(), format, session.files())?;
         for note in &session.scenario().notes {
             print_error(&note.rendered);
         }

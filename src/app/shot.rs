@@ -21,7 +21,7 @@ use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
 use crate::command::units::{QuantityError, duration};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
-use crate::os::{Exit, check_extension, open_output, protect_inputs};
+use crate::os::{Exit, open_output, output_format, protect_inputs};
 use crate::recording::screenshot::{self, Background, Format};
 use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
@@ -111,11 +111,7 @@ impl ShotArgs {
     pub(crate) fn run(&self) -> Result<Exit, Exit> {
         let output = self.output.as_deref();
         protect_inputs(output, &self.appearance.config)?;
-        check_extension(
-            output.filter(|_| self.format.is_none()),
-            &["svg", "png", "ansi", "txt"],
-        )?;
-        let format = self.format();
+        let format = output_format(self.format, output)?;
         let scale = self.scale.check(format == Format::Png, self.size)?;
         let mut settings = self.appearance.settings()?;
         let background = self
@@ -134,7 +130,7 @@ impl ShotArgs {
             .open(&self.scenario, &overrides)
             .map_err(refuse)?;
         let interrupted = interrupt_flag();
-        let destination = open_output(output, scenario.files())?;
+        let destination = open_output(output, format, scenario.files())?;
         let mut run = start(scenario, settings);
         self.lay_out(&mut run);
         let _progress = supervise(&run.session.scenario().name, Some(interrupted.clone()));
@@ -149,12 +145,6 @@ impl ShotArgs {
         let bytes = format.render(&buffer, &title, background, scale);
         destination.write_bytes(&bytes).map_err(unwritten)?;
         Ok(Exit::Held)
-    }
-
-    /// The output format: `--format`, or else the output file's extension, or else text.
-    fn format(&self) -> Format {
-        let named = || Format::from_str(self.output.as_ref()?.extension()?.to_str()?, true).ok();
-        self.format.or_else(named).unwrap_or(Format::Txt)
     }
 
     fn advance(&self, run: &mut Run, interrupted: &AtomicBool) -> Result<(), Exit> {
@@ -243,7 +233,10 @@ mod tests {
 
     #[test]
     fn the_file_extension_selects_the_format_unless_one_is_given() {
-        let format = |words: &[&str]| parse::<ShotArgs>(words).unwrap().format();
+        let format = |words: &[&str]| {
+            let args = parse::<ShotArgs>(words).unwrap();
+            crate::os::format_of(args.format, args.output.as_deref())
+        };
         assert_eq!(format(&["a", "-o", "a.svg"]), Format::Svg);
         assert_eq!(format(&["a", "-o", "a.PNG"]), Format::Png);
         assert_eq!(format(&["a", "-o", "a.out"]), Format::Txt);

@@ -34,7 +34,9 @@ use super::placement::ClusterOptions;
 use super::{print, refuse, unwritten};
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
-use crate::os::{Exit, check_extension, open_output, print_error, protect_inputs};
+use crate::os::{
+    Content, Exit, format_of, open_output, output_format, print_error, protect_inputs,
+};
 use crate::tui::frontend::heat_map::{self, Choice, Cursor};
 use crate::tui::state::settings::Settings;
 
@@ -43,9 +45,6 @@ use report::Report;
 use results::Results;
 use runner::Runner;
 use subject::Subject;
-
-/// The extensions that select the format of a report.
-const EXTENSIONS: &[&str] = &["csv", "json", "svg", "txt"];
 
 const HELP: &str = "\
 Values of --vary:
@@ -142,13 +141,13 @@ pub(crate) enum SweepFormat {
     Svg,
 }
 
-/// Refuses an output file that is the configuration file, or whose extension names no format.
+/// Refuses an output file that is the configuration file, or that cannot take the report.
 pub(super) fn check_output(
     (format, file): (Option<SweepFormat>, Option<&Path>),
     appearance: &AppearanceOptions,
 ) -> Result<(), Exit> {
     protect_inputs(file, &appearance.config)?;
-    check_extension(file.filter(|_| format.is_none()), EXTENSIONS)
+    output_format(format, file).map(drop)
 }
 
 /// The report's destination. It is opened before the runs, so that a bad path wastes none.
@@ -166,13 +165,12 @@ impl<'a> Output<'a> {
         (format, file): (Option<SweepFormat>, Option<&Path>),
         settings: &'a Settings,
     ) -> Result<Self, Exit> {
-        let by_extension = || SweepFormat::from_str(file?.extension()?.to_str()?, true).ok();
-        let format = format.or_else(by_extension).unwrap_or(SweepFormat::Text);
+        let format = format_of(format, file);
         if format == SweepFormat::Svg {
             map::check_picture(plan).map_err(refuse)?;
         }
         Ok(Self {
-            destination: open_output(file, [])?,
+            destination: open_output(file, format, [])?,
             format,
             settings,
             shows_warnings: format == SweepFormat::Text && file.is_none(),
@@ -362,7 +360,7 @@ pub(crate) fn merge(
         }
         let mut header = Header::new(Kind::Sweep, Shard::WHOLE, &plan.spec);
         header.version = version;
-        write_to(open_output(Some(merged), [])?, |out| {
+        write_to(open_output(Some(merged), Content::JsonLines, [])?, |out| {
             let records = results.records(&plan).map(|it| journal::line(&it));
             let mut lines = std::iter::once(journal::line(&header)).chain(records);
             lines.try_for_each(|line| out.write_all(line.as_bytes()))

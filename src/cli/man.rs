@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use crate::app::{print, unwritten};
+use crate::os::Content;
 use crate::os::Exit;
 use crate::os::output::Destination;
 
@@ -29,7 +30,7 @@ fn write_all(mut command: clap::Command, folder: &Path) -> io::Result<Exit> {
     for one in pages.filter(|one| one.get_name() != "help") {
         let name = one.get_display_name().unwrap_or_else(|| one.get_name());
         let text = page(one)?;
-        Destination::file(&folder.join(format!("{name}.1")))
+        Destination::file(&folder.join(format!("{name}.1")), Content::Text)
             .and_then(|file| file.write(&text))
             .map_err(|error| error.cause)?;
     }

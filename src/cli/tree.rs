@@ -93,7 +93,7 @@ impl Root {
             Subcommand::Runbook(it) => code(it.run()),
             Subcommand::Alerts(it) => code(it.run()),
             Subcommand::Serve(it) => code(it.run()),
-            Subcommand::New(it) => it.run().into(),
+            Subcommand::New(it) => code(it.run()),
             Subcommand::Check(it) => it.run().into(),
             Subcommand::Lint(it) => it.run().into(),
             Subcommand::Keys(it) => code(it.run()),

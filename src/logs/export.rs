@@ -14,6 +14,7 @@ use super::fold::Fold;
 use super::{processes, render, settings};
 use crate::compact::SortedMap;
 use crate::insight::observation::names;
+use crate::os::Content;
 use crate::os::output::WriteError;
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
@@ -39,7 +40,7 @@ pub(crate) struct Export {
 
 impl Export {
     /// Creates `directory`, for one file per simulated process. Fails if such a file would
-    /// replace a folder or one of `inputs`.
+    /// replace a folder, a scenario or one of `inputs`.
     pub(crate) fn create(
         directory: &Path,
         simulation: &Simulation,
@@ -54,6 +55,7 @@ impl Export {
         // Only regular files: opening a named pipe would block.
         let inputs: Vec<_> = inputs.iter().filter(|it| it.is_file()).collect();
         for (path, _) in files.values().filter(|(path, _)| path.is_file()) {
+            Content::admit(&[Content::Text], path).map_err(failed(path))?;
             if inputs
                 .iter()
                 .any(|it| is_same_file(it, path).unwrap_or(false))
@@ -145,10 +147,7 @@ fn staged(staging: &TempDir, path: &Path) -> PathBuf {
 }
 
 fn failed(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
-    move |cause| WriteError {
-        destination: path.display().to_string(),
-        cause,
-    }
+    move |cause| WriteError::of(path, cause)
 }
 
 /// A name that is unique on any file system. One that had to be changed ends in `~INDEX`.

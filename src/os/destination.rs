@@ -1,31 +1,56 @@
-//! Opens a subcommand's output file, and refuses one that would overwrite an input or whose name
-//! promises another format.
+//! Chooses the format of a subcommand's output, and opens its file. Errors are printed here.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use clap::ValueEnum;
 use same_file::Handle;
 
-use crate::os::output::{Destination, is_protected};
-use crate::os::{Exit, print_error};
-use crate::text::strings::{escaped, listed};
+use crate::os::output::{Destination, WriteError, is_protected};
+use crate::os::{Content, Exit, print_error};
+use crate::text::strings::escaped;
 
-/// Extensions that name a format which plain text is not. Any other may be the user's own suffix.
-const FORMATS: &str = "apng avi avif bmp bz2 cast csv doc docx eps flv gif gz heic htm html ico \
-    jpeg jpg json jsonl m4v mkv mov mp4 mpeg mpg ods odt ogv parquet pdf png ppt pptx ps rtf svg \
-    svgz tar tgz tif tiff toml tsv webm webp wmv xls xlsx xml xz yaml yml zip zst";
+/// The `given` format, or else the one that `output` names, or else the first.
+pub(crate) fn format_of<F: ValueEnum>(given: Option<F>, output: Option<&Path>) -> F {
+    let all = F::value_variants();
+    let is_named = |it: &&F| output.is_some_and(|path| content_of(*it).is_named_by(path));
+    given.unwrap_or_else(|| all.iter().find(is_named).unwrap_or(&all[0]).clone())
+}
 
-/// Prints an error and fails if the extension of `output` names a format that is not `supported`.
-pub(crate) fn check_extension(output: Option<&Path>, supported: &[&str]) -> Result<(), Exit> {
-    let extension = output.and_then(Path::extension).unwrap_or_default();
-    let mut others = FORMATS.split(' ').filter(|name| !supported.contains(name));
-    let Some(format) = others.find(|name| extension.eq_ignore_ascii_case(name)) else {
+/// [`format_of`], after [`check_output`].
+pub(crate) fn output_format<F: ValueEnum>(
+    given: Option<F>,
+    output: Option<&Path>,
+) -> Result<F, Exit> {
+    let formats = given
+        .as_ref()
+        .map_or(F::value_variants(), std::slice::from_ref);
+    let choices: Vec<_> = formats.iter().map(content_of).collect();
+    check_output(output, &choices)?;
+    Ok(format_of(given, output))
+}
+
+fn content_of<F: ValueEnum>(format: &F) -> Content {
+    Content::from(format.clone())
+}
+
+/// Refuses an output as opening it would, so that a subcommand can do that before any work.
+pub(crate) fn check_output(output: Option<&Path>, choices: &[Content]) -> Result<(), Exit> {
+    let Some(path) = output else {
         return Ok(());
     };
-    print_error(&format!(
-        "error: this command cannot write a .{format} file\n\nthe supported extensions are {}",
-        listed(supported, "and")
-    ));
-    Err(Exit::Usage)
+    match Content::admit(choices, path) {
+        Ok(_) => Ok(()),
+        Err(cause) => Err(unopened(&WriteError::of(path, cause))),
+    }
+}
+
+fn unopened(error: &WriteError) -> Exit {
+    print_error(&format!("error: {}", escaped(&error.to_string())));
+    match error.cause.kind() {
+        ErrorKind::InvalidInput => Exit::Usage,
+        _ => Exit::Unwritten,
+    }
 }
 
 /// Prints an error and fails if `output` is one of `inputs` under any name. The input `-` is
@@ -60,16 +85,15 @@ pub(crate) fn protect_inputs<'a>(
     Ok(())
 }
 
-/// Opens `output`, or standard output. Errors have been printed when it fails.
+/// Opens `output`, or standard output.
 pub(crate) fn open_output<'a>(
     output: Option<&Path>,
+    content: impl Into<Content>,
     inputs: impl IntoIterator<Item = &'a PathBuf>,
 ) -> Result<Destination, Exit> {
     protect_inputs(output, inputs)?;
-    output
-        .map_or(Ok(Destination::stdout()), Destination::file)
-        .map_err(|error| {
-            print_error(&format!("error: {error}"));
-            Exit::Unwritten
-        })
+    let opened = output.map(|path| Destination::file(path, content.into()));
+    opened
+        .unwrap_or(Ok(Destination::stdout()))
+        .map_err(|error| unopened(&error))
 }

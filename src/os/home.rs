@@ -5,8 +5,9 @@ use std::io::{self, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use crate::os::Content;
 use crate::os::input::{self, FileKind};
-use crate::os::output::Destination;
+use crate::os::output::{Destination, folder_of};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 
@@ -27,6 +28,12 @@ pub(crate) fn config_file() -> Option<PathBuf> {
 /// `$XDG_STATE_HOME/kdrill`, by default under `~/.local/state`.
 pub(crate) fn state_folder() -> Option<PathBuf> {
     folder("XDG_STATE_HOME", ".local/state")
+}
+
+/// Whether `file` is in the state directory.
+pub(crate) fn is_state_file(file: &Path) -> bool {
+    let is_same = |folder| same_file::is_same_file(folder, folder_of(file)).unwrap_or(false);
+    state_folder().is_some_and(is_same)
 }
 
 fn folder(variable: &str, below_home: &str) -> Option<PathBuf> {
@@ -137,7 +144,8 @@ impl State {
         let mut lines = self.history();
         lines.retain(|earlier| earlier != line);
         lines.push(format!("{line}\n"));
-        let _kept = Destination::file(&file).and_then(|file| file.write(&lines.join("\n")));
+        let _kept =
+            Destination::file(&file, Content::Text).and_then(|file| file.write(&lines.join("\n")));
     }
 
     /// Removes the commands that match `is_secret` from the history and, if any did, from the log.
@@ -163,7 +171,8 @@ impl State {
         let _lock = lock(&file)?;
         let text = read_state(&file)?;
         let kept = text.split_inclusive('\n').filter(|line| !is_removed(line));
-        let written = Destination::file(&file).and_then(|it| it.write(&kept.collect::<String>()));
+        let written = Destination::file(&file, Content::Text)
+            .and_then(|it| it.write(&kept.collect::<String>()));
         written.map_err(|error| error.cause)
     }
 
@@ -206,7 +215,8 @@ impl State {
         }));
     }
 
-    fn file(&self, name: &str) -> Option<PathBuf> {
+    /// The path of a state file; `None` without a folder.
+    pub(crate) fn file(&self, name: &str) -> Option<PathBuf> {
         Some(self.folder.as_ref()?.join(name))
     }
 }

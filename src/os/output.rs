@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Mutex, PoisonError};
 
+use super::Content;
+
 /// The most symbolic links followed to an output file, as on Linux.
 const LINKS_MAX: usize = 40;
 
@@ -59,6 +61,15 @@ pub struct WriteError {
     pub cause: io::Error,
 }
 
+impl WriteError {
+    pub(crate) fn of(path: &Path, cause: io::Error) -> Self {
+        Self {
+            destination: path.display().to_string(),
+            cause,
+        }
+    }
+}
+
 impl std::fmt::Display for WriteError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "could not write {}: {}", self.destination, self.cause)
@@ -81,15 +92,18 @@ impl Destination {
     }
 
     /// The file `path`, or standard output for `-`. It is opened now, to fail before a long run.
-    pub fn file(path: &Path) -> Result<Self, WriteError> {
-        let name = path.display().to_string();
-        match open(path) {
-            Ok(target) => Ok(Self { target, name }),
-            Err(cause) => Err(WriteError {
-                destination: name,
-                cause,
-            }),
-        }
+    pub fn file(path: &Path, content: Content) -> Result<Self, WriteError> {
+        Ok(Self {
+            target: open(path, content).map_err(|cause| WriteError::of(path, cause))?,
+            name: path.display().to_string(),
+        })
+    }
+
+    /// The first of `wanted` and its numbered forms that does not exist, with its path.
+    pub(crate) fn unused(wanted: &Path, content: Content) -> Result<(Self, PathBuf), WriteError> {
+        let taken = || WriteError::of(wanted, io::Error::other("no unused file name is available"));
+        let path = unused_names(wanted).next().ok_or_else(taken)?;
+        Ok((Self::file(&path, content)?, path))
     }
 
     /// Converts the destination for incremental writing.
@@ -207,7 +221,7 @@ pub(crate) fn to_stdout(text: &str) -> io::Result<()> {
     }
 }
 
-fn open(path: &Path) -> io::Result<Target> {
+fn open(path: &Path, content: Content) -> io::Result<Target> {
     if path == Path::new("-") {
         return Ok(Target::Stdout);
     }
@@ -227,6 +241,7 @@ fn open(path: &Path) -> io::Result<Target> {
                 in_place(&path)
             };
         }
+        Content::admit(&[content], &path)?;
         match path.symlink_metadata() {
             Ok(found) if found.is_symlink() => path = folder_of(&path).join(path.read_link()?),
             Ok(found) if found.is_dir() => {
@@ -282,12 +297,6 @@ pub(crate) fn folder_of(path: &Path) -> &Path {
         .unwrap_or(Path::new("."))
 }
 
-/// Ignores ASCII case.
-pub(crate) fn has_extension(path: &Path, extension: &str) -> bool {
-    path.extension()
-        .is_some_and(|it| it.eq_ignore_ascii_case(extension))
-}
-
 /// Those of `path` and its numbered forms that do not exist yet.
 pub(crate) fn unused_names(path: &Path) -> impl Iterator<Item = PathBuf> {
     const NAMES_MAX: u32 = 1_000;
@@ -315,7 +324,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("report.json");
         std::fs::write(&path, "old").unwrap();
-        Destination::file(&path).unwrap().write("new").unwrap();
+        Destination::file(&path, Content::Json)
+            .unwrap()
+            .write("new")
+            .unwrap();
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "new");
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
     }
@@ -325,7 +337,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("report.json");
         std::fs::write(&path, "old").unwrap();
-        drop(Destination::file(&path).unwrap());
+        drop(Destination::file(&path, Content::Json).unwrap());
         assert_eq!(std::fs::read_to_string(&path).unwrap(), "old");
         assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
     }
@@ -333,13 +345,13 @@ mod tests {
     #[test]
     fn a_directory_is_rejected_as_an_output_file() {
         let folder = tempfile::tempdir().unwrap();
-        assert!(Destination::file(folder.path()).is_err());
+        assert!(Destination::file(folder.path(), Content::Text).is_err());
     }
 
     #[cfg(target_os = "linux")]
     #[test]
     fn a_full_disk_is_an_error_that_names_the_file() {
-        let error = Destination::file(Path::new("/dev/full"))
+        let error = Destination::file(Path::new("/dev/full"), Content::Text)
             .unwrap()
             .write("text")
             .unwrap_err();

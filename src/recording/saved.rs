@@ -6,7 +6,8 @@ use std::path::Path;
 use super::director::Director;
 use super::spec::{Encoding, RecordingSpec};
 use super::{Script, transcribe};
-use crate::os::output::{Destination, has_extension, unused_names};
+use crate::os::Content;
+use crate::os::output::Destination;
 use crate::recording::screenshot::raster::Scale;
 use crate::scenario::Scenario;
 use crate::text::strings::escaped;
@@ -18,20 +19,17 @@ use crate::tui::run::Run;
 pub(crate) fn save(
     log: &InputLog,
     run: &Run,
-    wanted: &Path,
+    (wanted, content): (&Path, Content),
     command: impl FnOnce((u16, u16), &Path) -> Result<String, String>,
 ) -> Result<String, String> {
     if run.model.is_secret(&run.session) {
         return Err("a demo names the incident; save it after the debrief".to_owned());
     }
-    let file = unused_names(wanted)
-        .next()
-        .ok_or("no unused file name is available")?;
-    let destination = Destination::file(&file).map_err(|it| it.to_string())?;
+    let (destination, file) = Destination::unused(wanted, content).map_err(|it| it.to_string())?;
     let secrets = transcribe::secrets(log, run);
     let script = transcribe::script(log, run, &secrets);
     let size = (run.model.area.width, run.model.area.height);
-    if has_extension(&file, "keys") {
+    if content == Content::Keys {
         let first = &log.first.session;
         let is_edit =
             |it: &Result<Scenario, String>| !it.as_ref().is_ok_and(|it| !first.is_edited_in(it));
@@ -56,7 +54,7 @@ pub(crate) fn save(
     first.share_secrets();
     let script = Script::parse(&script).map_err(|it| it.to_string())?;
     let mut spec = RecordingSpec::new(size, run.model.settings.clone(), script);
-    if has_extension(&file, "gif") {
+    if content == Content::Gif {
         spec.encoding = Encoding::Gif {
             scale: Scale::default(),
             keeps_fps: false,

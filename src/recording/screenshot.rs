@@ -13,7 +13,8 @@ use std::path::Path;
 use clap::ValueEnum;
 use ratatui::buffer::Buffer;
 
-use crate::os::output::{Destination, has_extension, unused_names};
+use crate::os::Content;
+use crate::os::output::Destination;
 use crate::sim::time::SimTime;
 use crate::tui::Run;
 use crate::tui::state::model::{Layer, Model};
@@ -60,11 +61,8 @@ pub(crate) fn title(scenario: &str, at: SimTime) -> String {
 
 /// Writes the screen of a run, without its prompt, to `wanted` or to a numbered name if that
 /// exists. Returns the confirmation.
-pub(crate) fn save(run: &Run, wanted: &Path) -> Result<String, String> {
-    let file = unused_names(wanted)
-        .next()
-        .ok_or("no unused file name is available")?;
-    let destination = Destination::file(&file).map_err(|it| it.to_string())?;
+pub(crate) fn save(run: &Run, (wanted, content): (&Path, Content)) -> Result<String, String> {
+    let (destination, file) = Destination::unused(wanted, content).map_err(|it| it.to_string())?;
     let model = Model {
         layer: Layer::None,
         ..run.model.clone()
@@ -79,7 +77,7 @@ pub(crate) fn save(run: &Run, wanted: &Path) -> Result<String, String> {
         Background::Dark
     };
     let background = Background::wanted_by(model.settings.theme).unwrap_or(terminal);
-    let format = if has_extension(&file, "png") {
+    let format = if content == Content::Png {
         Format::Png
     } else {
         Format::Svg

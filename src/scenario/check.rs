@@ -1,10 +1,10 @@
 //! The `kdrill check` subcommand: validates scenario files and folders, and lists errors and notes.
 
-use std::fs::Metadata;
 use std::path::{Path, PathBuf};
 
 use crate::import::config::Selection;
 use crate::kafka::config::catalog::Component;
+use crate::os::is_scenario;
 use crate::text::number::plural;
 use crate::text::strings::{append, escaped};
 
@@ -12,9 +12,6 @@ use super::problem::Paint;
 use super::select::{self, scenarios_in};
 use super::sources::Source;
 use super::{Overrides, Problems, Scenario, open, open_producer_file, served};
-
-/// A larger file is not read just to tell its kind.
-const SNIFFED_BYTES_MAX: u64 = 1 << 20;
 
 /// Whether all checked scenario files are valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,19 +70,6 @@ fn open_with_suggestions(source: &Source) -> Result<Scenario, Problems> {
         }
     }
     Ok(scenario)
-}
-
-/// Whether a file has the table or key that every scenario begins with.
-pub(crate) fn is_scenario(file: &Path) -> bool {
-    let is_small = |it: Metadata| it.is_file() && it.len() <= SNIFFED_BYTES_MAX;
-    let text = file
-        .metadata()
-        .is_ok_and(is_small)
-        .then(|| std::fs::read_to_string(file));
-    let root = text.and_then(|it| it.ok()?.parse::<toml::Table>().ok());
-    root.is_some_and(|it| {
-        it.get("scenario").is_some_and(toml::Value::is_table) || it.contains_key("extends")
-    })
 }
 
 fn is_client_configuration(file: &Path) -> bool {

@@ -1,7 +1,7 @@
 //! Saves a run, with its typed commands and their times, as a scenario file that reproduces it.
 //!
 //! Invariants: the file is read back and checked to give the same run before it is published; it
-//! appears atomically; no existing file is overwritten.
+//! appears atomically; no existing file is overwritten, except for the last run that was kept.
 
 use std::fmt;
 use std::io::{self, ErrorKind, Write};
@@ -10,6 +10,9 @@ use std::path::{Path, PathBuf};
 use tempfile::{NamedTempFile, PersistError};
 
 use crate::os::output::{folder_of, unused_names};
+use crate::os::{Content, home};
+use crate::rehearsal::Mode;
+use crate::rehearsal::log::Scheduled;
 use crate::scenario::continued::{self};
 use crate::scenario::{Overrides, Scenario, Source, open};
 
@@ -60,9 +63,14 @@ impl Session {
             let why = "a saved run contains the cause; save it after the debrief";
             return Err(SaveError::Unwritten(requested, io::Error::other(why)));
         }
+        if let Err(refusal) = Content::select(&[Content::Toml], &requested) {
+            return Err(SaveError::Unwritten(requested, refusal));
+        }
+
+        let typed: Vec<_> = self.spec.typed().cloned().collect();
         for path in unused_names(&requested) {
             let unwritten = |cause| SaveError::Unwritten(path.clone(), cause);
-            match self.write_verified(&path)?.persist_noclobber(&path) {
+            match self.write_verified(&typed, &path)?.persist_noclobber(&path) {
                 Ok(_) => return Ok(path),
                 // Another process created the file first.
                 Err(PersistError { error, .. }) if error.kind() == ErrorKind::AlreadyExists => {}
@@ -73,22 +81,52 @@ impl Session {
         Err(SaveError::Unwritten(requested, taken))
     }
 
-    /// A temporary file beside `path` that was read back and reproduces the run.
-    fn write_verified(&self, path: &Path) -> Result<NamedTempFile, SaveError> {
+    /// Whether the run has typed commands that a scenario can replay. A rehearsal in operator mode
+    /// is kept as a script instead.
+    pub(crate) fn is_worth_keeping(&self) -> bool {
+        self.spec.typed().next().is_some() && !self.is_live() && self.mode() != Mode::Operator
+    }
+
+    /// Replaces the state file at `path` with this run. Later input can show that a value in an
+    /// earlier command is secret, so the commands are masked again.
+    pub(crate) fn keep(&self, path: &Path) -> Result<(), SaveError> {
+        let masked = self.spec.typed().map(|it| Scheduled {
+            line: self.shell.secrets.mask_for_replay(&it.line),
+            ..it.clone()
+        });
+        let file = self.write_verified(&masked.collect::<Vec<_>>(), path)?;
+        match file.persist(path) {
+            Ok(_) => Ok(()),
+            Err(failed) => Err(SaveError::Unwritten(path.to_owned(), failed.error)),
+        }
+    }
+
+    /// A temporary file beside `path` that was read back and reproduces the run. If `typed` masks a
+    /// value of the run, the file only has to load.
+    fn write_verified(&self, typed: &[Scheduled], path: &Path) -> Result<NamedTempFile, SaveError> {
         let mut scenario = Scenario::clone(&self.spec.scenario);
+        // No file may extend the last run, which the next one replaces.
+        if scenario.path.as_deref().is_some_and(home::is_state_file) {
+            scenario.origin.source = Source::Text {
+                name: scenario.name.clone(),
+                text: scenario.text.clone(),
+            };
+        }
         scenario
             .config_mut()
             .timeline
             .retain(|(at, it)| !self.spec.omits(*at, it));
         let overrides = &mut scenario.origin.overrides;
         overrides.set.extend(self.detail_overrides());
-        let typed: Vec<_> = self.spec.typed().cloned().collect();
-        for text in continued::candidates(&scenario, &typed, path) {
+
+        let is_masked = !self.spec.typed().eq(typed);
+        let is_same = |read: Scenario| continued::continues(&read.config, &scenario.config, typed);
+        for text in continued::candidates(&scenario, typed, path) {
             let written = write_temporary(path, &text);
             let file = written.map_err(|cause| SaveError::Unwritten(path.to_owned(), cause))?;
             let source = Source::Path(file.path().to_owned());
             let read = open(source, &Overrides::default());
-            if read.is_ok_and(|read| continued::continues(&read.config, &scenario.config, &typed)) {
+            if read.is_ok_and(|read| is_masked || is_same(read)) {
                 return Ok(file);
             }
         }

@@ -20,7 +20,7 @@ use serde_json::{Map, Value};
 use super::shard::Shard;
 use crate::app::refuse;
 use crate::compact::Sort;
-use crate::os::{Exit, input, print_error};
+use crate::os::{Content, Exit, check_output, input, print_error};
 use crate::text::strings::{escaped, listed};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -295,6 +295,7 @@ impl Journal {
 
     /// [`Journal::lock`] with its error printed.
     pub(crate) fn open(path: &Path) -> Result<Self, Exit> {
+        check_output(Some(path), &[Content::JsonLines])?;
         Self::lock(path).map_err(|error| unwritten(path, &error))
     }
 

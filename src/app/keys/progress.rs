@@ -22,7 +22,7 @@ impl Progress {
     /// A bar for an input of `bytes`, if the size is known.
     pub(super) fn new(bytes: Option<u64>, args: &KeysArgs) -> Self {
         let rows_on_screen = args.output.is_none()
-            && args.format.value != Format::Text
+            && args.format() != Format::Text
             && args.listed_max() > 0
             && std::io::stdout().is_terminal();
         Self {

@@ -55,7 +55,7 @@ pub(super) fn write(args: &KeysArgs) -> Result<Exit, Exit> {
     let input = input.map_err(|why| refuse(format!("error: {why}")))?;
     let file = args.file().map(Path::to_owned);
     let output = args.output.as_deref();
-    let stream = open_output(output, &file)?.stream();
+    let stream = open_output(output, args.format(), &file)?.stream();
     let mut rows = Rows::new(stream, args).map_err(|it| unwritten_to(output, &it))?;
     let ended = match input {
         Some(input) => read(input, args, &mut rows, &interrupted),
@@ -110,7 +110,7 @@ fn note(args: &KeysArgs, tally: &Tally) -> Option<String> {
     }
 
     // A program might pair these rows with its lines.
-    let has_rows = args.format.value != Format::Text && args.listed_max() > 0;
+    let has_rows = args.format() != Format::Text && args.listed_max() > 0;
     (has_rows && tally.repeats > 0).then(|| {
         let lines = message::count(tally.repeats, "repeated line");
         format!("equal keys share a row, so there is none for {lines}")
@@ -159,7 +159,7 @@ impl Rows {
         let output = BufWriter::with_capacity(WRITE_BYTES, stream);
         let partitions = args.partitions;
         let grow = args.grow;
-        let listed = match args.format.value {
+        let listed = match args.format() {
             Format::Text => Listed::Text(TextRows::default(), output),
             Format::Json => Listed::Json(JsonRows::new(output, args)?),
             Format::Csv => {

@@ -2,9 +2,9 @@
 
 use std::ffi::OsStr;
 
-use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser, ValueParserFactory};
+use clap::builder::TypedValueParser;
 use clap::parser::ValueSource;
-use clap::{Arg, Command, ValueEnum};
+use clap::{Arg, Command};
 
 /// Unlike with an `Option`, the help shows the default.
 #[derive(Clone, Copy)]
@@ -40,17 +40,5 @@ impl<P: TypedValueParser> TypedValueParser for DefaultedParser<P> {
             value: self.0.parse_ref(command, arg, value)?,
             is_given: source == ValueSource::CommandLine,
         })
-    }
-
-    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        self.0.possible_values()
-    }
-}
-
-impl<T: ValueEnum + Send + Sync + 'static> ValueParserFactory for Defaulted<T> {
-    type Parser = DefaultedParser<EnumValueParser<T>>;
-
-    fn value_parser() -> Self::Parser {
-        DefaultedParser(EnumValueParser::new())
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::app::attempts::{self, Attempt};
 use crate::os::output::Destination;
-use crate::os::{home, print_error};
+use crate::os::{Content, home, print_error};
 use crate::rehearsal::Mode;
 use crate::rehearsal::debrief::Debrief;
 use crate::session::Session;
@@ -86,7 +86,7 @@ fn save_script(session: &Session, debrief: &Debrief, incident: &str) -> Option<S
     // A folder that cannot be created fails the write.
     let _created = std::fs::create_dir_all(&folder);
     Some(
-        match Destination::file(&file).and_then(|it| it.write(&text)) {
+        match Destination::file(&file, Content::Text).and_then(|it| it.write(&text)) {
             Ok(()) => format!("To record this rehearsal for a review: {command}"),
             Err(error) => format!("warning: {error}"),
         },

@@ -42,7 +42,7 @@ pub(super) fn execute(args: &RunArgs) -> Result<Exit, Exit> {
     check_outputs(args)?;
     let (scenarios, skipped) = scenarios(args).map_err(refuse)?;
     let interrupted = listen_for_signals(args);
-    let destination = open_output(args.output.as_deref(), &args.scenarios)?;
+    let destination = open_output(args.output.as_deref(), args.format(), &args.scenarios)?;
     let mut outputs = Outputs::open(args)?;
     let mut exit = Exit::Held;
     let mut outcomes = Vec::new();

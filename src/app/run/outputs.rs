@@ -9,7 +9,7 @@ use crate::app::{dashboard, refuse, unwritten, unwritten_to};
 use crate::insight::observation::events::message::count;
 use crate::logs::export::Export;
 use crate::os::output::Stream;
-use crate::os::{Exit, open_output, print_error};
+use crate::os::{Content, Exit, open_output, print_error};
 use crate::report::Format;
 use crate::report::backfill::Backfill;
 use crate::report::serve::Exporter;
@@ -144,7 +144,7 @@ fn open_trace(path: &Path, args: &RunArgs) -> Result<Trace<BufWriter<Stream>>, E
             "error: --trace would overwrite the report or a scenario: choose another file",
         ));
     }
-    let destination = open_output(Some(path), [])?;
+    let destination = open_output(Some(path), Content::JsonLines, [])?;
     let filter = Filter {
         kinds: args.trace_kind.clone(),
         entities: args.trace_entity.clone(),

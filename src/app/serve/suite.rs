@@ -139,7 +139,7 @@ impl<'a> Suite<'a> {
         let began = Instant::now();
         let termination = Termination::listen();
         let checked = self.check(&termination)?;
-        let destination = open_output(output, &checked.files)?;
+        let destination = open_output(output, format, &checked.files)?;
         let is_streamed = format == Format::Text && output.is_none();
         let mut table = Table::new(is_streamed, checked.faults.len() + 1);
         checked.fill(&mut table)?;

@@ -14,7 +14,7 @@ use crate::app::{print, refuse, rendered, unwritten};
 use crate::compact::Sort;
 use crate::os::output::Destination;
 use crate::os::progress::interrupt_flag;
-use crate::os::{Exit, print_error};
+use crate::os::{Content, Exit, print_error};
 use crate::scenario::{Overrides, open, select};
 use crate::text::strings::escaped;
 
@@ -176,9 +176,15 @@ fn report_failure(
 fn write_file(path: &Path, file: &str, text: &mut String) -> Exit {
     // If the directory cannot be created, the write reports the error.
     let _made = path.parent().map(std::fs::create_dir_all);
-    let written = Destination::file(path).and_then(|destination| destination.write(file));
+    // An earlier file of this seed may have been edited since.
+    let written = if std::fs::read_to_string(path).is_ok_and(|it| it == file) {
+        Ok(path.to_owned())
+    } else {
+        Destination::unused(path, Content::Toml)
+            .and_then(|(destination, path)| destination.write(file).map(|()| path))
+    };
     match written {
-        Ok(()) => {
+        Ok(path) => {
             let path = escaped(&path.display().to_string());
             let _written = writeln!(text, "  wrote {path}; check it with: kdrill swarm {path}");
             Exit::Held

@@ -7,6 +7,7 @@ use ratatui::buffer::Buffer;
 
 use crate::command::words;
 use crate::insight::observation::events::message::count;
+use crate::os::Content;
 use crate::os::home::State;
 use crate::report::serve::Exporter;
 use crate::scenario::secrets::redact_override;
@@ -26,10 +27,11 @@ use crate::tui::state::prompt::Prompt;
 use crate::tui::state::settings::{Setting, Settings, file, word};
 
 /// Writes the inputs that led to a run as a demo, and returns the confirmation or the error.
-pub(crate) type SaveDemo<'a> = dyn Fn(&InputLog, &Run, &Path) -> Result<String, String> + 'a;
+pub(crate) type SaveDemo<'a> =
+    dyn Fn(&InputLog, &Run, (&Path, Content)) -> Result<String, String> + 'a;
 
 /// Writes the screen of a run as an image, and returns the confirmation or the error.
-pub(crate) type SaveScreenshot = fn(&Run, &Path) -> Result<String, String>;
+pub(crate) type SaveScreenshot = fn(&Run, (&Path, Content)) -> Result<String, String>;
 
 /// The options that a front end starts with.
 pub struct Launch<'a> {
@@ -50,6 +52,8 @@ pub struct Launch<'a> {
     pub(crate) exporter: Option<&'a Exporter>,
     /// Sees the run after each input, before the result is shown.
     pub(crate) observer: &'a dyn Fn(&Run),
+    /// Sees each run that the user leaves.
+    pub(crate) on_close: &'a dyn Fn(&Run),
     pub(crate) save_demo: Option<&'a SaveDemo<'a>>,
     pub(crate) save_screenshot: Option<SaveScreenshot>,
 }
@@ -68,6 +72,7 @@ impl<'a> Launch<'a> {
             config_file: None,
             exporter: None,
             observer: &|_| {},
+            on_close: &|_| {},
             save_demo: None,
             save_screenshot: None,
         }
@@ -223,6 +228,7 @@ impl Launch<'_> {
         let now = run.session.now();
         let digest = run.session.digest();
         self.state.log(&format!("{now} quit, digest {digest:016x}"));
+        (self.on_close)(run);
     }
 }
 

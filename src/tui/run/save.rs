@@ -4,15 +4,11 @@
 use std::path::PathBuf;
 
 use super::Run;
-use crate::os::output::has_extension;
 use crate::tui::state::footer::{Notice, Trouble};
 use crate::tui::state::front_end::SaveRequest;
 use crate::tui::state::model::Layer;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::msg::parts::{ConsoleMsg, FrontEndMsg};
-
-/// Formats that a user may expect of a demo. A scenario of such a name would mislead.
-const OTHER_MEDIA: [&str; 5] = ["jpg", "jpeg", "mp4", "webm", "webp"];
 
 pub(super) fn request(run: &Run, file: Option<PathBuf>) -> Msg {
     let request = SaveRequest { file };
@@ -37,17 +33,10 @@ impl Run {
                 "`kdrill shot` writes a screenshot of a scenario",
             ));
         }
-        let file = request.file.as_deref();
-        if let Some(format) = OTHER_MEDIA
-            .iter()
-            .find(|it| file.is_some_and(|file| has_extension(file, it)))
-        {
-            return Err(Trouble::with_hint(
-                &format!("`save` cannot write a .{format} file"),
-                "the supported extensions are toml, png, svg, cast, gif and keys",
-            ));
+        if let Err(refusal) = request.content() {
+            return Err(Trouble::new(refusal.to_string()));
         }
-        match self.session.save(file) {
+        match self.session.save(request.file.as_deref()) {
             Ok(path) => Ok(format!(
                 "saved: replay with `kdrill run {}`",
                 path.display()

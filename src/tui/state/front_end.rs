@@ -1,9 +1,10 @@
 //! What the dashboard knows about the front end that drives it: a terminal, plain mode or a
 //! recording.
 
+use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::os::output::has_extension;
+use crate::os::Content;
 
 /// Who operates a run, and how.
 #[derive(Clone, Debug, Default)]
@@ -60,22 +61,26 @@ pub(crate) struct SaveRequest {
 }
 
 impl SaveRequest {
-    /// The file, if its extension is that of a recording or a key script.
-    pub(crate) fn demo(&self) -> Option<&Path> {
-        self.file_with(&["cast", "gif", "keys"])
+    /// What the file's extension asks for.
+    pub(crate) fn content(&self) -> io::Result<Content> {
+        use Content::{Cast, Gif, Keys, Png, Svg, Toml};
+        let file = self.file.as_deref().unwrap_or(Path::new(""));
+        Content::select(&[Toml, Png, Svg, Cast, Gif, Keys], file)
     }
 
-    /// The file, if its extension is that of an image.
-    pub(crate) fn screenshot(&self) -> Option<&Path> {
-        self.file_with(&["png", "svg"])
+    /// The file and its content, if that is a recording or a key script.
+    pub(crate) fn demo(&self) -> Option<(&Path, Content)> {
+        self.file_with(&[Content::Cast, Content::Gif, Content::Keys])
     }
 
-    fn file_with(&self, extensions: &[&str]) -> Option<&Path> {
-        let file = self.file.as_deref()?;
-        extensions
-            .iter()
-            .any(|it| has_extension(file, it))
-            .then_some(file)
+    /// The file and its content, if that is an image.
+    pub(crate) fn screenshot(&self) -> Option<(&Path, Content)> {
+        self.file_with(&[Content::Png, Content::Svg])
+    }
+
+    fn file_with(&self, contents: &[Content]) -> Option<(&Path, Content)> {
+        let content = self.content().ok().filter(|it| contents.contains(it));
+        self.file.as_deref().zip(content)
     }
 }
 

@@ -162,25 +162,6 @@ fn a_command_names_the_one_that_was_meant() {
 }
 
 #[test]
-fn an_extension_that_names_a_format_gets_a_note_unless_one_is_chosen() {
-    let sandbox = with_line("[[topic]]", "");
-    for command in ["s.toml", "diff s.toml s.toml", "keys a --partitions 3"] {
-        sandbox
-            .run(&format!("{command} -o r.json"), 0)
-            .has("add --format json");
-        assert!(!sandbox.read("r.json").starts_with('{'));
-        for options in [
-            "-o r.json --format json",
-            "-o r.json --format text",
-            "-o r.txt",
-        ] {
-            let printed = sandbox.run(&format!("{command} {options}"), 0);
-            assert!(!printed.err.contains("--format"), "{command} {options}");
-        }
-    }
-}
-
-#[test]
 fn short_help_fits_about_one_screen_and_its_examples_parse() {
     let sandbox = Sandbox::empty();
     let root = kdrill::cli::command();

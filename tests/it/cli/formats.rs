@@ -1,14 +1,6 @@
-//! Tests the format and colours of the files that `record` and `shot` write.
+//! Tests the colours of the files that `record` and `shot` write.
 
 use crate::support::sandbox::Sandbox;
-
-#[test]
-fn a_given_asciicast_version_allows_any_file_extension() {
-    let sandbox = Sandbox::empty();
-    let line = "record full-buffer --to 1s --size 80x24 -o demo.svg";
-    sandbox.run(line, 2);
-    sandbox.run(&format!("{line} --asciicast v2"), 0);
-}
 
 #[test]
 fn files_keep_their_colours_whatever_the_environment_says() {

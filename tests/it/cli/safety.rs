@@ -27,7 +27,7 @@ fn no_output_replaces_an_input() {
     ] {
         let output = line.rsplit(' ').next().unwrap();
         let before = sandbox.read(output);
-        sandbox.run(line, 2).has("is also an input");
+        sandbox.run(line, 2).has("would be overwritten");
         assert_eq!(sandbox.read(output), before);
     }
 }
@@ -201,21 +201,21 @@ fn metadata_of_a_wide_topic_arrives_promptly() {
 #[test]
 fn an_output_never_replaces_a_file_that_a_command_has_read() {
     let sandbox = crate::support::sandbox::Sandbox::of("runbook");
-    sandbox.write("plan.json", "{}");
-    sandbox.write("r.md", "```sh\ncat plan.json\n```");
-    sandbox.write("script", "at 1s cat plan.json");
-    sandbox.write("keys", "type ':cat plan.json'\npress enter");
+    sandbox.write("plan.txt", "{}");
+    sandbox.write("r.md", "```sh\ncat plan.txt\n```");
+    sandbox.write("script", "at 1s cat plan.txt");
+    sandbox.write("keys", "type ':cat plan.txt'\npress enter");
     sandbox.write(
         "s.toml",
         "extends = 'base.toml'\nvictory = [{ metric = 'ledger.records-failed', equals = 1 }]\n\
          rehearsal = { briefing = 'b', cause = 'c' }",
     );
     for (line, code) in [
-        ("runbook r.md base.toml -o ./plan.json", 2),
-        ("rehearse s.toml --script script --debrief plan.json", 2),
-        ("record base.toml --keys keys -o plan.json", 4),
+        ("runbook r.md base.toml -o ./plan.txt", 2),
+        ("rehearse s.toml --script script --debrief plan.txt", 2),
+        ("record base.toml --keys keys -o plan.txt", 4),
     ] {
         sandbox.run(line, code).has("input");
-        assert_eq!(sandbox.read("plan.json"), "{}");
+        assert_eq!(sandbox.read("plan.txt"), "{}");
     }
 }

@@ -171,7 +171,7 @@ fn invalid_sweep_options_are_rejected_before_any_run() {
     }
     sandbox
         .run("sweep outage.toml --format csv -o outage.toml", 2)
-        .has("also an input");
+        .has("it is a scenario");
     sandbox
         .run("sweep outage.toml --results a -o a", 2)
         .has("also an input");

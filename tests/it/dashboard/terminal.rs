@@ -1,6 +1,7 @@
 //! Tests kdrill in a pseudo-terminal. However the program ends, the terminal must be back in its
 //! original mode, on its main screen, with a visible cursor.
 
+mod last_run;
 mod saved_sessions;
 
 use std::env;

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
+use crate::os::Content;
 use crate::os::home;
 use crate::os::output::Destination;
 use crate::text::strings::escaped;
@@ -93,7 +94,7 @@ impl Progress {
             solved.push(new);
             let format = FORMAT;
             let text = serde_json::to_string_pretty(&Stored { format, solved })? + "\n";
-            let written = Destination::file(file).and_then(|it| it.write(&text));
+            let written = Destination::file(file, Content::Json).and_then(|it| it.write(&text));
             written.map_err(io::Error::other)?;
         }
         Ok(warning)

@@ -15,6 +15,7 @@ use super::{Setting, Settings, describe, meant, word, words};
 use crate::command::screen::pane::Pane;
 use crate::command::screen::preset::Preset;
 use crate::compact::Sort;
+use crate::os::Content;
 use crate::os::input::{self, FileKind};
 use crate::os::output::Destination;
 use crate::text::strings::{escaped, is_harmless, listed, nearest};
@@ -84,7 +85,7 @@ pub fn keep(path: &Path, setting: Setting, settings: &Settings) -> io::Result<()
 /// Writes the whole file, creating its parent directories.
 pub fn write(path: &Path, text: &str) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    Destination::file(path)
+    Destination::file(path, Content::Toml)
         .and_then(|file| file.write(text))
         .map_err(|error| error.cause)
 }

@@ -237,8 +237,10 @@ fn merge_names_missing_repeated_mismatched_and_incomplete_shards() {
     let text = sandbox.read(&three);
     sandbox.write("torn", &text[..text.len() - 5]);
     refused(&[&one, &two, "torn"], "incomplete shard 3/3");
+    sandbox.write("third", &text);
+    refused(&[&one, &two, "third", "-o", "third"], "also an input");
     refused(
         &[&one, &two, &three, "--format", "csv", "-o", &one],
-        "also an input",
+        "names another format",
     );
 }

@@ -98,7 +98,7 @@ fn shot_and_record_name_the_cluster_and_keep_their_inputs() {
                 &format!("shot crash.toml --on ours.toml --format txt -o {input}"),
                 2,
             )
-            .has("is also an input");
+            .has("would be overwritten");
     }
 }
 
