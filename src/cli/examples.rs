@@ -64,7 +64,7 @@ const PAGES: [Page; 24] = [
         "--properties producer.properties --rate 500 -o mine.toml",
     ]),
     page("check", "", &["outage.toml", "scenarios/"]),
-    page("lint", "client version rate value-bytes", &[
+    page("lint", "client version rate value-bytes allow", &[
         "producer.properties",
         "application.yml --rate 5000 --value-bytes 300",
     ]),

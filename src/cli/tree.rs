@@ -95,7 +95,7 @@ impl Root {
             Subcommand::Serve(it) => code(it.run()),
             Subcommand::New(it) => code(it.run()),
             Subcommand::Check(it) => it.run().into(),
-            Subcommand::Lint(it) => it.run().into(),
+            Subcommand::Lint(it) => code(it.run()),
             Subcommand::Keys(it) => code(it.run()),
             Subcommand::Sweep(it) => code(it.run()),
             Subcommand::Swarm(it) => code(it.run()),

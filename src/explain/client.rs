@@ -34,7 +34,7 @@ impl Library {
         }
     }
 
-    pub(super) const fn component(self) -> Component {
+    pub(crate) const fn component(self) -> Component {
         match self {
             Self::Java(_) | Self::Python(_) => Component::Producer,
             Self::JavaConsumer(_) => Component::Consumer,

@@ -4,6 +4,7 @@ mod binder;
 mod connect;
 mod layout;
 pub(super) mod names;
+mod notation;
 pub(super) mod placeholders;
 mod profiles;
 mod python_clients;
@@ -23,6 +24,7 @@ use super::unsupported::{self, Client};
 use crate::text::strings::abridged;
 pub(crate) use connect::Tolerance;
 use layout::Layout;
+pub(crate) use notation::{Change, Notation, Position};
 pub(crate) use python_clients::PythonClient;
 use sections::Section;
 
@@ -100,6 +102,8 @@ pub(crate) struct Imported {
     pub(crate) python: Option<PythonClient>,
     /// The id of the framework, if that gives the client's settings a prefix.
     pub(crate) platform: Option<&'static str>,
+    /// How the file writes a producer's settings.
+    pub(crate) notation: Notation,
     /// In ascending precedence.
     pub(crate) settings: Vec<Setting>,
     pub(crate) topic: Option<String>,
@@ -172,6 +176,7 @@ pub(crate) fn read(
         unknown: Vec::new(),
         python,
         platform: section.and_then(|it| it.layout.platform()),
+        notation: Notation::default(),
         settings: Vec::new(),
         topic: None,
         topic_settings: Vec::new(),
@@ -481,7 +486,8 @@ impl Imported {
             self.note_misspelled(&ignored, selection.role);
         }
         if selection.role == Component::Producer {
-            self.note_misplaced(&ignored);
+            self.notation = Notation::of(section, entries, syntax, self.python.is_some());
+            self.note_misplaced(&ignored, section.layout);
             self.add_defaults(section, &variables, selection);
         }
         if syntax == Syntax::Log {
@@ -536,18 +542,30 @@ impl Imported {
         }
     }
 
-    /// Spring Boot silently ignores `spring.kafka.producer.linger-ms`, a common mistake.
-    fn note_misplaced(&mut self, ignored: &[&Entry]) {
+    /// Notes the producer keys that a framework ignores for lack of their prefix, such as
+    /// `spring.kafka.producer.linger-ms`, or `acks` in a connector.
+    fn note_misplaced(&mut self, ignored: &[&Entry], layout: Layout) {
+        let Some(framework) = layout.framework() else {
+            return;
+        };
         let names = names::Names::of(Component::Producer);
+        let spring = pattern!(r"^spring\.kafka(\.producer)?(\.properties)?$");
+        let incomplete = pattern!(r"^((spec\.)?config|connect|kafka)?(\.?producer)?$");
         for entry in ignored {
-            if let Some((prefix, key)) = names.split(&entry.key)
-                && pattern!(r"^spring\.kafka(\.producer)?(\.properties)?$").is_match(&prefix)
-                && Component::Producer.simulates(key)
-            {
+            let Some((prefix, key)) = names.split(&entry.key) else {
+                continue;
+            };
+            // Without Spring's prefix, a key that other clients have may be meant for one of them.
+            let is_misplaced = spring.is_match(&prefix)
+                || (incomplete.is_match(&prefix)
+                    && !Component::Consumer.accepts(key)
+                    && !names::is_misspelled_variable(&entry.key, key));
+            if is_misplaced && Component::Producer.simulates(key) {
                 self.warn(format!(
-                    "line {}: `{}` does not reach the client in Spring Boot; write \
-                     spring.kafka.producer.properties.{key}",
-                    entry.line, entry.key
+                    "line {}: `{}` does not reach the client in {framework}; write {}",
+                    entry.line,
+                    entry.key,
+                    self.notation.name(key)
                 ));
             }
         }

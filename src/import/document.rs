@@ -41,6 +41,43 @@ pub(crate) struct Entry {
     pub(super) document: usize,
     /// Names an independent configuration in the file: a container, a dict or a log block.
     pub(super) group: String,
+    pub(super) written: Written,
+}
+
+/// How an entry stands in its file.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Written {
+    /// The end of the key, without the mappings that enclose it.
+    pub(super) name: String,
+    pub(super) form: Form,
+}
+
+/// The syntax of one setting.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Form {
+    /// `name=value` after this text, such as `export `.
+    Line(&'static str),
+    Yaml,
+    /// An item of a Kubernetes container's `env`.
+    NameAndValue,
+    Json,
+    PythonPair,
+    PythonAssignment,
+}
+
+impl Default for Form {
+    fn default() -> Self {
+        Self::Line("")
+    }
+}
+
+impl Written {
+    pub(super) fn new(name: &str, form: Form) -> Self {
+        Self {
+            name: name.to_owned(),
+            form,
+        }
+    }
 }
 
 /// Collects entries, and enforces the size limits.
@@ -53,7 +90,13 @@ struct Entries {
 }
 
 impl Entries {
-    fn push(&mut self, key: &str, value: &str, line: usize) -> Result<(), String> {
+    fn push(
+        &mut self,
+        key: &str,
+        value: &str,
+        line: usize,
+        written: Written,
+    ) -> Result<(), String> {
         self.bytes += key.len() + value.len() + self.group.len();
         if self.list.len() >= ENTRIES_MAX || self.bytes > FLAT_BYTES_MAX {
             return Err(too_large());
@@ -65,6 +108,7 @@ impl Entries {
             file: 0,
             document: self.document,
             group: self.group.clone(),
+            written,
         });
         Ok(())
     }
@@ -190,6 +234,7 @@ pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String
     for entry in entries {
         let mut key = entry.key.as_str();
         let mut value = entry.value.as_str();
+        let mut written = entry.written.clone();
         out.document = entry.document;
         out.group = String::new();
         if let Some(found) =
@@ -202,6 +247,7 @@ pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String
             key = found.get(2).map_or(key, |it| it.as_str());
             if key.parse::<u32>().is_ok() {
                 (key, value) = value.split_once('=').unwrap_or((value, "${unset}"));
+                written = Written::new(key, Form::Line("- "));
             }
         } else if let Some(found) =
             pattern!(r"(?:^|\.)env\.[0-9]+\.(name|valueFrom|value)").captures(key)
@@ -215,6 +261,7 @@ pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String
                 _ => {}
             }
             key = &variable;
+            written = Written::new(key, Form::NameAndValue);
             out.group = format!(
                 "{container}{}",
                 pattern!(r"containers(\.[1-9][0-9]*)")
@@ -228,13 +275,14 @@ pub(super) fn unwrap_manifests(entries: Vec<Entry>) -> Result<Vec<Entry>, String
             embedded += ENTRIES_MAX;
             for inner in Syntax::detect(key, value).parse(value, "")? {
                 out.document = embedded + inner.document;
-                out.push(&inner.key, &inner.value, entry.line + inner.line - 1)?;
+                let line = entry.line + inner.line - 1;
+                out.push(&inner.key, &inner.value, line, inner.written)?;
             }
             continue;
         } else if pattern!(r"^data\.[A-Z]").is_match(key) {
             key = &key["data.".len()..];
         }
-        out.push(key, value, entry.line)?;
+        out.push(key, value, entry.line, written)?;
     }
     Ok(out.list)
 }

@@ -2,12 +2,15 @@
 //! and timeouts that its configuration gives.
 
 use super::retries::{FAILOVER_MS, Retries};
-use super::{LintArgs, Meaning, bytes, guarantees, meaning, record_size, risk, seconds, span};
-use crate::explain::client::Configured;
+use super::{
+    Client, LintArgs, Meaning, Risk, bytes, guarantees, meaning, record_size, risk, seconds, span,
+    without_idempotence,
+};
 use crate::import::config::PythonClient;
 use crate::kafka::settings::{Acks, CompressionType, JavaProducerSettings};
 use crate::kafka::size::{FillingBatch, RecordSize, payload_bytes, upper_bound_estimate};
 use crate::remedy::Remedy;
+use crate::remedy::typical::Typical;
 use crate::text::number::plural;
 
 /// The limit when counting the records that fit into a batch.
@@ -21,7 +24,7 @@ const COUNTED: &str = "Every retriable error counts, such as NOT_LEADER_OR_FOLLO
 pub(super) fn meanings(
     settings: &JavaProducerSettings,
     python: Option<PythonClient>,
-    client: Configured<'_>,
+    client: Client<'_>,
     args: &LintArgs,
 ) -> Vec<Meaning> {
     let (expiry_key, expiry) = match python {
@@ -40,12 +43,14 @@ pub(super) fn meanings(
     // With acks=0, the client sees neither a response nor an error. aiokafka has no `retries`.
     let has_retries = settings.acks != Acks::None && python != Some(PythonClient::Aiokafka);
     let retries = has_retries.then_some(&retries);
-    let mut meanings = vec![guarantees(promise(settings), settings.idempotence, client)];
+    let mut meanings = vec![guarantees(promise(settings), risks(settings), client)];
     meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
-    meanings.extend(retries.and_then(Retries::short_expiry));
+    meanings.extend(retries.and_then(|it| it.short_expiry(client)));
     meanings.extend(record_size(
         record_bytes(args),
         ("max.request.size", settings.max_request_size),
+        client,
+        args,
     ));
     if python.is_some() {
         meanings.push(batches(settings, args));
@@ -61,13 +66,20 @@ pub(super) fn meanings(
         buffer(settings, args),
         partitions(settings, args),
         batches(settings, args),
-        blocking(settings, args),
+        blocking(settings, client, args),
         delivery(settings, retries),
         in_flight(settings),
     ]);
     meanings.extend(compression(settings));
     meanings.extend(transactions(settings));
     meanings
+}
+
+fn risks(settings: &JavaProducerSettings) -> Vec<Risk> {
+    if settings.idempotence {
+        return Vec::new();
+    }
+    without_idempotence(Some(settings.acks), settings.retries)
 }
 
 fn promise(settings: &JavaProducerSettings) -> String {
@@ -102,7 +114,7 @@ fn promise(settings: &JavaProducerSettings) -> String {
 
 /// Records that fit into one batch.
 fn records_in_batch(settings: &JavaProducerSettings, args: &LintArgs) -> u32 {
-    let payload = payload_bytes(None, Some(args.value_bytes), &[]);
+    let payload = payload_bytes(None, Some(args.value_bytes.value), &[]);
     let mut batch = FillingBatch::with_first(settings.batch_size, payload);
     while batch.records() < RECORDS_MAX && batch.append(0, RecordSize::new(payload)) {}
     batch.records()
@@ -115,7 +127,7 @@ fn batch_bytes(settings: &JavaProducerSettings, args: &LintArgs) -> u64 {
 
 /// The size that the client checks and allocates for a batch of one record.
 fn record_bytes(args: &LintArgs) -> u32 {
-    upper_bound_estimate(payload_bytes(None, Some(args.value_bytes), &[]))
+    upper_bound_estimate(payload_bytes(None, Some(args.value_bytes.value), &[]))
 }
 
 /// The batches and the records that fit into the buffer.
@@ -127,7 +139,7 @@ fn capacity(settings: &JavaProducerSettings, args: &LintArgs) -> (u64, u64) {
 
 fn buffer(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
     let (batches, records) = capacity(settings, args);
-    let lasts = records as f64 / args.rate as f64;
+    let lasts = records as f64 / args.rate.value as f64;
     let text = format!(
         "{} holds {batches} batches of {}, or {records} records: {} of this load if \
          acknowledgements stop. Memory is allocated in whole batches, even if they are \
@@ -164,7 +176,7 @@ fn partitions(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
 
 fn batches(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
     let records = records_in_batch(settings, args);
-    let fill = f64::from(records) * f64::from(args.partitions) / args.rate as f64;
+    let fill = f64::from(records) * f64::from(args.partitions) / args.rate.value as f64;
     let linger = settings.linger_ms as f64 / 1e3;
     let goes = if fill <= linger {
         format!(
@@ -172,7 +184,7 @@ fn batches(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
             span(settings.linger_ms)
         )
     } else {
-        let waited = (linger * args.rate as f64 / f64::from(args.partitions)).max(1.0);
+        let waited = (linger * args.rate.value as f64 / f64::from(args.partitions)).max(1.0);
         format!(
             "linger.ms ({}) expires first, at about {waited:.0} {}",
             span(settings.linger_ms),
@@ -188,7 +200,8 @@ fn batches(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
     meaning("batches", text)
 }
 
-fn blocking(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
+fn blocking(settings: &JavaProducerSettings, client: Client<'_>, args: &LintArgs) -> Meaning {
+    let default = [Typical::exactly("max.block.ms", "60000")];
     let text = format!(
         "send() blocks the calling thread while it waits for metadata and buffer memory. The \
          combined limit is {} (max.block.ms); the record then fails with a TimeoutException.",
@@ -196,22 +209,25 @@ fn blocking(settings: &JavaProducerSettings, args: &LintArgs) -> Meaning {
     );
     if settings.max_block_ms == 0 {
         let first = "A new client has no metadata yet, so even its first send() fails.";
-        return risk("blocking", format!("{text} {first}"));
+        return risk(Risk::Blocking, format!("{text} {first}")).advising(&default, client);
     }
 
     let (_, records) = capacity(settings, args);
-    let bridged_ms = settings.max_block_ms as f64 + 1e3 * records as f64 / args.rate as f64;
+    let bridged_ms = settings.max_block_ms as f64 + 1e3 * records as f64 / args.rate.value as f64;
     if FAILOVER_MS as f64 <= bridged_ms {
         return meaning("blocking", text);
     }
 
     let text = format!(
         "{text} At this rate, that can happen {} after a broker crashes, which can stay leader for \
-         {}. Raise buffer.memory or max.block.ms, unless the application handles the error.",
+         {}. Unless the application handles the error, let it wait longer.",
         seconds(bridged_ms / 1e3),
         span(FAILOVER_MS.next_multiple_of(1_000)),
     );
-    risk("blocking", text)
+    Meaning {
+        assumed: (!args.rate.is_given).then_some("--rate"),
+        ..risk(Risk::Blocking, text).advising(&default, client)
+    }
 }
 
 fn delivery(settings: &JavaProducerSettings, retries: Option<&Retries<'_>>) -> Meaning {

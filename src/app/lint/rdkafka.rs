@@ -2,8 +2,10 @@
 //! batching and timeouts that its configuration gives.
 
 use super::retries::Retries;
-use super::{LintArgs, Meaning, bytes, guarantees, meaning, record_size, seconds, span};
-use crate::explain::client::Configured;
+use super::{
+    Client, LintArgs, Meaning, bytes, guarantees, meaning, record_size, seconds, span,
+    without_idempotence,
+};
 use crate::kafka::backoff::{JITTER_PERCENT, rdkafka_backoff_us};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
 
@@ -13,7 +15,7 @@ const COUNTED: &str = "Timeouts, lost connections and NOT_ENOUGH_REPLICAS with a
 
 pub(super) fn meanings(
     settings: &RdkafkaProducerSettings,
-    client: Configured<'_>,
+    client: Client<'_>,
     args: &LintArgs,
 ) -> Vec<Meaning> {
     let range = (settings.retry_backoff_ms, settings.retry_backoff_max_ms);
@@ -28,16 +30,19 @@ pub(super) fn meanings(
     };
     // With acks=0, the client sees neither a response nor an error.
     let retries = (settings.acks != RequiredAcks::Valid(Acks::None)).then_some(&retries);
-    let mut meanings = vec![guarantees(
-        promise(settings),
-        settings.idempotence.is_on(),
-        client,
-    )];
+    let risks = match settings.acks {
+        _ if settings.idempotence.is_on() => Vec::new(),
+        RequiredAcks::Valid(acks) => without_idempotence(Some(acks), settings.retries),
+        RequiredAcks::Refused(_) => without_idempotence(None, settings.retries),
+    };
+    let mut meanings = vec![guarantees(promise(settings), risks, client)];
     meanings.extend(retries.and_then(|it| it.finding(COUNTED, client)));
-    meanings.extend(retries.and_then(Retries::short_expiry));
+    meanings.extend(retries.and_then(|it| it.short_expiry(client)));
     meanings.extend(record_size(
-        args.value_bytes,
+        args.value_bytes.value,
         ("message.max.bytes", settings.message_max_bytes),
+        client,
+        args,
     ));
     meanings.extend([
         queue(settings, args),
@@ -77,7 +82,7 @@ fn promise(settings: &RdkafkaProducerSettings) -> String {
 }
 
 fn queue(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
-    let by_bytes = settings.queue.value_bytes_max / u64::from(args.value_bytes.max(1));
+    let by_bytes = settings.queue.value_bytes_max / u64::from(args.value_bytes.value.max(1));
     let by_number = settings.queue.messages_max.map_or(u64::MAX, u64::from);
     let records = by_bytes.min(by_number);
     let limit = if by_number <= by_bytes {
@@ -91,7 +96,7 @@ fn queue(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
     let text = format!(
         "{records} messages ({limit}): {} of this load if acknowledgements stop. produce() \
          then fails immediately with _QUEUE_FULL: call poll() and retry.",
-        seconds(records as f64 / args.rate as f64),
+        seconds(records as f64 / args.rate.value as f64),
     );
     meaning("queue", text)
 }
@@ -111,11 +116,11 @@ fn reports(settings: &RdkafkaProducerSettings) -> Meaning {
 }
 
 fn batches(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
-    let by_bytes = settings.batch_size_bytes / args.value_bytes.max(1);
+    let by_bytes = settings.batch_size_bytes / args.value_bytes.value.max(1);
     let records = by_bytes.min(settings.batch_messages_max).max(1);
     let linger = settings.linger_us as f64 / 1e6;
     // The first message starts the linger.
-    let waiting = 1.0 + linger * args.rate as f64 / f64::from(args.partitions);
+    let waiting = 1.0 + linger * args.rate.value as f64 / f64::from(args.partitions);
     let waiting = waiting.min(f64::from(records));
     let text = format!(
         "up to about {records} messages; about {waiting:.0} accumulate per partition in {} \

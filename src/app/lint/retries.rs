@@ -1,7 +1,6 @@
 //! What `retries` and the backoff mean in time and attempts, for either client library.
 
-use super::{Meaning, missing_settings, risk, span};
-use crate::explain::client::Configured;
+use super::{Client, Meaning, Risk, risk, span};
 use crate::remedy::Remedy;
 
 /// After this many retries, every backoff has reached its maximum.
@@ -40,7 +39,7 @@ impl Retries<'_> {
 
     /// The finding that `retries` runs out before the timeout, if it does. `counted` says which
     /// errors use a retry.
-    pub(super) fn finding(&self, counted: &str, client: Configured<'_>) -> Option<Meaning> {
+    pub(super) fn finding(&self, counted: &str, client: Client<'_>) -> Option<Meaning> {
         let [least, most] = self.waits(self.limit);
         if most >= self.expiry || self.limit >= i32::MAX as u32 {
             return None;
@@ -56,26 +55,29 @@ impl Retries<'_> {
                 format!("after {} to {}", span(least), span(most)),
             ),
         };
-        let values = missing_settings(Remedy::Retry, client)
-            .map_or_else(|| "Raise retries".to_owned(), |it| format!("Set {it}"));
         let advice = match self.expiry_key {
             Some(key) => format!(
-                ", although {key} is {}. {counted} {} {values}",
+                ", although {key} is {}. {counted} {}",
                 span(self.expiry),
                 Remedy::Retry.plain_advice(),
             ),
-            None => format!(". {counted} To outlast a broker failure, raise retries"),
+            None => format!(". {counted} To outlast a broker failure, raise retries."),
         };
         let text = format!(
             "retries={} allows {attempts}, so a retriable error that persists fails a batch \
-             {when}{advice}.",
+             {when}{advice}",
             self.limit,
         );
-        Some(risk("retries", text))
+        let found = risk(Risk::Retries, text);
+        // Without an expiry, unlimited retries would never end.
+        Some(match self.expiry_key {
+            Some(_) => found.advising(&Remedy::Retry.settings(), client),
+            None => found,
+        })
     }
 
     /// The finding that records expire before a crashed broker has a successor, if they do.
-    pub(super) fn short_expiry(&self) -> Option<Meaning> {
+    pub(super) fn short_expiry(&self, client: Client<'_>) -> Option<Meaning> {
         let key = self.expiry_key.filter(|_| self.expiry < FAILOVER_MS)?;
         let text = format!(
             "records fail after {} ({key}), but a crashed broker can stay leader for {}. Raise \
@@ -83,7 +85,7 @@ impl Retries<'_> {
             span(self.expiry),
             span(FAILOVER_MS.next_multiple_of(1_000)),
         );
-        Some(risk("timeout", text))
+        Some(risk(Risk::Timeout, text).advising(&Remedy::OutlastOutage.settings(), client))
     }
 
     /// How often a batch is sent if no response arrives.

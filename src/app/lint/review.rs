@@ -1,11 +1,12 @@
 //! The result of `kdrill lint`, as text and as JSON.
 
+use clap::ValueEnum;
 use serde::Serialize;
 use serde_json::json;
 
-use super::{LintArgs, Meaning, java, meaning, rdkafka};
+use super::{Client, LintArgs, Meaning, Risk, java, meaning, rdkafka};
+use crate::compact::push_new;
 use crate::explain::client::{Configured, Library};
-use crate::kafka::config::catalog::Component;
 use crate::os::Exit;
 use crate::scenario::ProducerFile;
 use crate::sim::config::ClientConfig;
@@ -14,14 +15,6 @@ use crate::text::wrap::labelled;
 
 /// The columns of a paragraph, to the right of its label.
 const TEXT_COLUMNS: std::ops::Range<usize> = 13..99;
-/// The settings that decide whether there is a risk, by their Java names.
-const DECISIVE_KEYS: [&str; 5] = [
-    "acks",
-    "enable.idempotence",
-    "retries",
-    "max.in.flight.requests.per.connection",
-    "delivery.timeout.ms",
-];
 
 #[derive(Serialize)]
 pub(super) struct Review<'a> {
@@ -31,11 +24,10 @@ pub(super) struct Review<'a> {
     records_per_second: u64,
     value_bytes: u32,
     partitions: u32,
-    risks: Vec<Meaning>,
-    /// The decisive settings whose values are placeholders that the file does not resolve.
-    undecided: Vec<&'a str>,
-    /// Whether the file has several keys that only a consumer reads, and none of a producer's.
-    is_for_consumer: bool,
+    #[serde(flatten)]
+    findings: Findings<'a>,
+    /// The file's other producers.
+    other_sections: Vec<OtherSection<'a>>,
     /// The rendered notes on settings that the client changes, ignores or warns of.
     warnings: &'a [String],
     explanations: Vec<Meaning>,
@@ -43,41 +35,58 @@ pub(super) struct Review<'a> {
     notes: &'a [String],
 }
 
-impl<'a> Review<'a> {
-    pub(super) fn of(file: &'a ProducerFile, args: &LintArgs) -> Self {
-        let configured = Configured {
-            library: Library::of(&file.client, file.imported.python),
-            given: &file.imported.pairs(),
-        };
-        let meanings = match &file.client {
-            ClientConfig::Java(settings) => {
-                java::meanings(settings, file.imported.python, configured, args)
-            }
-            ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, configured, args),
-        };
-        let meanings = meanings.into_iter().chain([origin(file)]);
-        let (risks, explanations) = meanings.partition(|it| it.is_risk);
+#[derive(Serialize)]
+struct OtherSection<'a> {
+    section: &'a str,
+    #[serde(flatten)]
+    findings: Findings<'a>,
+}
 
-        let (warnings, notes) = file.notes.split_at(file.warnings);
-        let unknown = file.imported.unknown.iter().map(String::as_str);
-        Self {
-            format: 1,
-            file: args.file.to_string_lossy().into_owned(),
-            client: file.client_name(),
-            records_per_second: args.rate,
-            value_bytes: args.value_bytes,
-            partitions: args.partitions,
-            risks,
-            undecided: unknown.filter(|it| is_decisive(it)).collect(),
-            is_for_consumer: file.imported.is_for_consumer(),
-            warnings,
-            explanations,
-            notes,
+/// What speaks against one producer.
+#[derive(Default, Serialize)]
+struct Findings<'a> {
+    risks: Vec<Meaning>,
+    /// The risks that rest on an assumed load.
+    advice: Vec<Meaning>,
+    /// The risks that `--allow` accepts.
+    allowed: Vec<Meaning>,
+    /// The decisive settings whose values are placeholders that the file does not resolve.
+    undecided: Vec<&'a str>,
+    /// Whether the file has several keys that only a consumer reads, and none of a producer's.
+    is_for_consumer: bool,
+}
+
+impl<'a> Findings<'a> {
+    /// Also returns the paragraphs that are no finding.
+    fn of(file: &'a ProducerFile, args: &LintArgs) -> (Self, Vec<Meaning>) {
+        let imported = &file.imported;
+        let is_forbidden = |risk: &Risk| !args.allow.contains(risk);
+        let forbidden = Risk::value_variants().iter().copied().filter(is_forbidden);
+        let unknown = imported.unknown.iter().map(String::as_str);
+        let undecided = unknown.filter(|key| forbidden.clone().any(|it| it.depends_on(key)));
+        let mut findings = Self {
+            is_for_consumer: imported.is_for_consumer(),
+            ..Self::default()
+        };
+        undecided.for_each(|key| push_new(&mut findings.undecided, key));
+
+        let mut others = Vec::new();
+        for mut meaning in meanings(file, args) {
+            meaning.risks.retain(|it| !it.is_open(imported));
+            if meaning.risks.is_empty() {
+                others.push(meaning);
+            } else if !meaning.risks.iter().any(is_forbidden) {
+                findings.allowed.push(meaning);
+            } else if meaning.assumed.is_some() && !args.is_strict {
+                findings.advice.push(meaning);
+            } else {
+                findings.risks.push(meaning);
+            }
         }
+        (findings, others)
     }
 
-    /// The exit code with `--strict`.
-    pub(super) const fn exit(&self) -> Exit {
+    const fn exit(&self) -> Exit {
         if self.is_for_consumer {
             Exit::Inconclusive
         } else if !self.risks.is_empty() {
@@ -87,6 +96,77 @@ impl<'a> Review<'a> {
         } else {
             Exit::Held
         }
+    }
+
+    /// `place` follows the first heading.
+    fn write(&self, text: &mut String, place: &str) {
+        let count = match self.exit() {
+            Exit::Held if self.allowed.is_empty() => "none in these settings".to_owned(),
+            Exit::Held => "only those allowed".to_owned(),
+            Exit::Inconclusive => "unknown".to_owned(),
+            _ => self.risks.len().to_string(),
+        };
+        append(text, format_args!("Risks to data{place}: {count}\n"));
+        if self.is_for_consumer {
+            let why = "this seems to be a consumer's file. Everything below describes a producer \
+                       with default settings.";
+            labelled(text, "undecided", TEXT_COLUMNS, why);
+        }
+        for risk in &self.risks {
+            let names: Vec<&str> = risk.risks.iter().map(Into::into).collect();
+            let choice = format!("If that is deliberate, add --allow {}.", names.join(","));
+            labelled(text, risk.topic, TEXT_COLUMNS, &risk.text);
+            labelled(text, "", TEXT_COLUMNS, &choice);
+        }
+        if !self.undecided.is_empty() {
+            let keys = self.undecided.join(", ");
+            let why =
+                format!("the file does not give the value of {keys}, so the default is used.");
+            labelled(text, "undecided", TEXT_COLUMNS, &why);
+        }
+
+        for advice in &self.advice {
+            let flag = advice.assumed.unwrap_or_default();
+            append(text, format_args!("\nAdvice, since {flag} is assumed\n"));
+            labelled(text, advice.topic, TEXT_COLUMNS, &advice.text);
+        }
+        write_section(text, "Allowed", &self.allowed);
+    }
+}
+
+impl<'a> Review<'a> {
+    /// `others` are the further producers of the same file, by name.
+    pub(super) fn of(
+        file: &'a ProducerFile,
+        others: &'a [(&'a str, ProducerFile)],
+        args: &LintArgs,
+    ) -> Self {
+        let (findings, mut explanations) = Findings::of(file, args);
+        explanations.push(origin(file));
+        let others = others.iter().map(|(section, file)| OtherSection {
+            section,
+            findings: Findings::of(file, args).0,
+        });
+
+        let (warnings, notes) = file.notes.split_at(file.warnings);
+        Self {
+            format: 1,
+            file: args.file.to_string_lossy().into_owned(),
+            client: file.client_name(),
+            records_per_second: args.rate.value,
+            value_bytes: args.value_bytes.value,
+            partitions: args.partitions,
+            findings,
+            other_sections: others.filter(|it| !it.findings.is_for_consumer).collect(),
+            warnings,
+            explanations,
+            notes,
+        }
+    }
+
+    pub(super) fn exit(&self) -> Exit {
+        let others = self.other_sections.iter().map(|it| it.findings.exit());
+        others.fold(self.findings.exit(), Exit::merge)
     }
 
     pub(super) fn json(&self) -> String {
@@ -103,36 +183,17 @@ impl<'a> Review<'a> {
             self.value_bytes,
             self.partitions,
         );
-        let write = |text: &mut String, meanings: &[Meaning]| {
-            for meaning in meanings {
-                labelled(text, meaning.topic, TEXT_COLUMNS, &meaning.text);
-            }
-        };
-
-        let count = match self.exit() {
-            Exit::Held => "none in these settings".to_owned(),
-            Exit::Inconclusive => "unknown".to_owned(),
-            _ => self.risks.len().to_string(),
-        };
-        append(&mut text, format_args!("Risks to data: {count}\n"));
-        if self.is_for_consumer {
-            let why = "this seems to be a consumer's file. Everything below describes a producer \
-                       with default settings.";
-            labelled(&mut text, "undecided", TEXT_COLUMNS, why);
-        }
-        write(&mut text, &self.risks);
-        if !self.undecided.is_empty() {
-            let keys = self.undecided.join(", ");
-            let why =
-                format!("the file does not give the value of {keys}, so the default is used.");
-            labelled(&mut text, "undecided", TEXT_COLUMNS, &why);
+        self.findings.write(&mut text, "");
+        for other in &self.other_sections {
+            text.push('\n');
+            let place = format!(" in section `{}`", escaped(other.section));
+            other.findings.write(&mut text, &place);
         }
         for warning in self.warnings {
             append(&mut text, format_args!("\n{}\n", warning.trim_end()));
         }
 
-        text.push_str("\nBehaviour\n");
-        write(&mut text, &self.explanations);
+        write_section(&mut text, "Behaviour", &self.explanations);
         if !self.notes.is_empty() {
             text.push('\n');
         }
@@ -143,12 +204,28 @@ impl<'a> Review<'a> {
     }
 }
 
-/// librdkafka has all these keys too, and further aliases of them.
-fn is_decisive(key: &str) -> bool {
-    let property = |name| Component::Librdkafka.find(name).map(|it| it.name);
-    DECISIVE_KEYS
-        .iter()
-        .any(|&it| property(it) == property(key))
+fn meanings(file: &ProducerFile, args: &LintArgs) -> Vec<Meaning> {
+    let python = file.imported.python;
+    let client = Client {
+        configured: Configured {
+            library: Library::of(&file.client, python),
+            given: &file.imported.pairs(),
+        },
+        notation: &file.imported.notation,
+    };
+    match &file.client {
+        ClientConfig::Java(settings) => java::meanings(settings, python, client, args),
+        ClientConfig::Rdkafka(settings) => rdkafka::meanings(settings, client, args),
+    }
+}
+
+fn write_section(text: &mut String, heading: &str, meanings: &[Meaning]) {
+    if !meanings.is_empty() {
+        append(text, format_args!("\n{heading}\n"));
+    }
+    for meaning in meanings {
+        labelled(text, meaning.topic, TEXT_COLUMNS, &meaning.text);
+    }
 }
 
 /// The paragraph that tells the file's own settings from the defaults.

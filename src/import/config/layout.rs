@@ -309,7 +309,16 @@ impl Layout {
                 pattern!(r"^(config\.)?connector\.class$|^spec\.class$").is_match(&it.key)
                     && !it.value.to_lowercase().contains("sink")
             });
-            bindings.extend(sources.map(|entry| shared(entry, names::CONNECTOR)));
+            let sources: Vec<_> = sources.collect();
+            // Only a worker reads `producer.` without `override.`.
+            let is_worker = |it: &&Entry| it.key.contains("offset.storage.");
+            if !sources.is_empty() && !entries.iter().any(is_worker) {
+                let of_worker = pattern!(r"^(spec\.config\.)?producer\.");
+                bindings.retain(|it| {
+                    !of_worker.is_match(&it.entry.key) || it.entry.key.contains(".override.")
+                });
+            }
+            bindings.extend(sources.iter().map(|entry| shared(entry, names::CONNECTOR)));
         }
         bindings
     }

@@ -3,7 +3,7 @@
 use crate::import::pattern;
 use crate::kafka::properties::{self, MalformedEscape};
 
-use super::{ENTRIES_MAX, Entries, joined};
+use super::{ENTRIES_MAX, Entries, Form, Written, joined};
 
 /// Also accepts Spring's `#---` document separators and INI section headers.
 pub(super) fn properties(text: &str, out: &mut Entries) -> Result<(), String> {
@@ -30,6 +30,7 @@ pub(super) fn properties(text: &str, out: &mut Entries) -> Result<(), String> {
                 &joined(section, &property.key),
                 &property.value,
                 property.line as usize,
+                Written::new(&property.key, Form::default()),
             )?,
         }
     }
@@ -58,7 +59,10 @@ pub(super) fn env(text: &str, out: &mut Entries) -> Result<(), String> {
                 .trim()
                 .to_owned()
         };
-        out.push(&found[1], &value, line)?;
+        let mut leads = ["export ", "set ", "ENV ", "- "].into_iter();
+        let lead = leads.find(|it| found[0].trim_start().starts_with(it));
+        let form = Form::Line(lead.unwrap_or_default());
+        out.push(&found[1], &value, line, Written::new(&found[1], form))?;
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use crate::compact::SortedMap;
 use crate::import::pattern;
 use crate::kafka::version::KafkaVersion;
 
-use super::Entries;
+use super::{Entries, Written};
 
 /// Reads every block of `class`. Each becomes a group, named after its `client.id`.
 pub(super) fn blocks(text: &str, class: &str, out: &mut Entries) -> Result<(), String> {
@@ -44,7 +44,7 @@ pub(super) fn blocks(text: &str, class: &str, out: &mut Entries) -> Result<(), S
                     .replace("class ", "")
                     .replace(", ", ",");
                 if !matches!(value.as_str(), "null" | "") {
-                    out.push(&found[1], &value, number)?;
+                    out.push(&found[1], &value, number, Written::default())?;
                 }
             }
         }

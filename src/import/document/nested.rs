@@ -8,7 +8,7 @@ use crate::compact::SortedSet;
 use crate::import::pattern;
 use crate::text::yaml::tree::{self, Content, Entry, ErrorKind, Node, Style};
 
-use super::{ENTRIES_MAX, Entries, joined, too_deep, too_large};
+use super::{ENTRIES_MAX, Entries, Form, Written, joined, too_deep, too_large};
 
 /// The maximum length of a flattened key.
 const KEY_BYTES_MAX: usize = 1_024;
@@ -42,17 +42,17 @@ pub(super) fn yaml(text: &str, out: &mut Entries) -> Result<(), String> {
         ErrorKind::TooLarge => too_large(),
     })?;
     for document in &documents {
-        flatten(document, "", &|_| true, out)?;
+        flatten(document, ("", ""), &|_| true, out)?;
         out.document += 1;
     }
     Ok(())
 }
 
 /// Adds the values below `path` whose whole keys are wanted. A key may be repeated, as it is in the
-/// branches of a template.
+/// branches of a template. `name` is the last key in the path.
 fn flatten(
     node: &Node,
-    path: &str,
+    (path, name): (&str, &str),
     is_wanted: &dyn Fn(&str) -> bool,
     out: &mut Entries,
 ) -> Result<(), String> {
@@ -61,15 +61,22 @@ fn flatten(
         Content::Scalar(..) if !is_wanted(path) => Ok(()),
         Content::Scalar(text, style) => {
             let line = node.line - usize::from(*style == Style::Block);
-            out.push(path, text.trim_end_matches('\n'), line)
+            let written = Written::new(name, Form::Yaml);
+            out.push(path, text.trim_end_matches('\n'), line, written)
         }
         Content::List(items) => items.iter().enumerate().try_for_each(|(index, item)| {
-            flatten(item, &child(path, &index.to_string())?, is_wanted, out)
+            flatten(
+                item,
+                (&child(path, &index.to_string())?, name),
+                is_wanted,
+                out,
+            )
         }),
         Content::Map(entries) => {
             let mut own = SortedSet::new();
             for entry in entries.iter().filter(|it| it.merged().is_none()) {
-                flatten(&entry.value, &child(path, &entry.key)?, is_wanted, out)?;
+                let path = child(path, &entry.key)?;
+                flatten(&entry.value, (&path, &entry.key), is_wanted, out)?;
                 own.insert(&*entry.key);
             }
             // A mapping's own keys win over merged ones, and earlier merges over later ones.
@@ -82,7 +89,7 @@ fn flatten(
             let mappings = merged.filter(|it| matches!(it.content, Content::Map(_)));
             mappings
                 .rev()
-                .try_for_each(|it| flatten(it, path, &is_inherited, out))
+                .try_for_each(|it| flatten(it, (path, name), &is_inherited, out))
         }
     }
 }
@@ -104,23 +111,25 @@ pub(super) fn json(text: &str, out: &mut Entries) -> Result<(), String> {
         },
     )?;
     let line_ends: Vec<_> = memchr::memchr_iter(b'\n', text.as_bytes()).collect();
-    let mut pending = Vec::from_iter(parsed.value.as_ref().map(|root| (String::new(), root)));
-    while let Some((path, value)) = pending.pop() {
+    let mut pending = Vec::from_iter(parsed.value.as_ref().map(|it| (String::new(), "", it)));
+    while let Some((path, name, value)) = pending.pop() {
+        let written = Written::new(name, Form::Json);
         let line = line_ends.partition_point(|end| *end < value.start()) + 1;
         match value {
             Value::Object(object) => {
                 for it in object.properties.iter().rev() {
-                    pending.push((child(&path, it.name.as_str())?, &it.value));
+                    let name = it.name.as_str();
+                    pending.push((child(&path, name)?, name, &it.value));
                 }
             }
             Value::Array(array) => {
                 for (index, it) in array.elements.iter().enumerate().rev() {
-                    pending.push((child(&path, &index.to_string())?, it));
+                    pending.push((child(&path, &index.to_string())?, name, it));
                 }
             }
-            Value::StringLit(string) => out.push(&path, &string.value, line)?,
+            Value::StringLit(string) => out.push(&path, &string.value, line, written)?,
             Value::NumberLit(_) | Value::BooleanLit(_) => {
-                out.push(&path, value.text(text), line)?;
+                out.push(&path, value.text(text), line, written)?;
             }
             Value::NullKeyword(_) => {}
         }

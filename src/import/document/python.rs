@@ -6,7 +6,7 @@ use tree_sitter::{Node, Parser};
 use crate::compact::{SortedMap, SortedSet};
 use crate::import::pattern;
 
-use super::{Entries, deeper, joined};
+use super::{Entries, Form, Written, deeper, joined};
 
 /// Error recovery on a larger file can take seconds.
 const SOURCE_BYTES_MAX: usize = 128 << 10;
@@ -60,7 +60,12 @@ pub(super) fn dicts(text: &str, out: &mut Entries) -> Result<(), String> {
             .iter()
             .filter(|(name, _)| name.starts_with("KAFKA_"))
         {
-            out.push(name, value, *line)?;
+            out.push(
+                name,
+                value,
+                *line,
+                Written::new(name, Form::PythonAssignment),
+            )?;
         }
     }
     Ok(())
@@ -131,11 +136,8 @@ impl<'a> Reader<'a> {
     fn assign(&mut self, left: Node<'_>, right: Node<'_>, depth: usize) -> Result<(), String> {
         if let Some(group) = self.variables.get(self.field(left, "value")) {
             self.out.group.clone_from(group);
-            return self.set(
-                self.field(left, "subscript").trim_matches(['"', '\'']),
-                right,
-                depth,
-            );
+            let name = self.field(left, "subscript").trim_matches(['"', '\'']);
+            return self.set("", Written::new(name, Form::PythonPair), right, depth);
         }
         if self.is_config(right) {
             return self.define(self.source(Some(left)), right, depth);
@@ -183,20 +185,31 @@ impl<'a> Reader<'a> {
             if !self.out.group.to_lowercase().contains("consumer") {
                 self.merged.insert(group);
             }
-            return copied
-                .iter()
-                .try_for_each(|it| self.out.push(&joined(path, &it.key), &it.value, it.line));
+            return copied.into_iter().try_for_each(|it| {
+                self.out
+                    .push(&joined(path, &it.key), &it.value, it.line, it.written)
+            });
         }
-        let key = match node.kind() {
-            "pair" => self.field(node, "key").trim_matches(['"', '\'']),
-            "keyword_argument" => self.field(node, "name"),
+        let written = match node.kind() {
+            "pair" => {
+                let name = self.field(node, "key").trim_matches(['"', '\'']);
+                Written::new(name, Form::PythonPair)
+            }
+            "keyword_argument" => Written::new(self.field(node, "name"), Form::PythonAssignment),
             _ => return children(node).try_for_each(|child| self.merge(child, path, depth)),
         };
         node.child_by_field_name("value")
-            .map_or(Ok(()), |value| self.set(&joined(path, key), value, depth))
+            .map_or(Ok(()), |value| self.set(path, written, value, depth))
     }
 
-    fn set(&mut self, key: &str, value: Node<'_>, depth: usize) -> Result<(), String> {
+    fn set(
+        &mut self,
+        path: &str,
+        written: Written,
+        value: Node<'_>,
+        depth: usize,
+    ) -> Result<(), String> {
+        let key = &joined(path, &written.name);
         if value.kind() == "none" {
             return Ok(());
         }
@@ -204,8 +217,8 @@ impl<'a> Reader<'a> {
             return self.merge(value, key, depth);
         }
         let text = self.scalar(value, depth);
-        self.out
-            .push(key, text.as_deref().unwrap_or(COMPUTED), line(value))
+        let text = text.as_deref().unwrap_or(COMPUTED);
+        self.out.push(key, text, line(value), written)
     }
 
     fn scalar(&self, node: Node<'_>, depth: usize) -> Option<String> {

@@ -1,4 +1,4 @@
-//! Tests the options with which CI gates a change: `--seeds` and `--strict` of `run` and `lint`.
+//! Tests the options with which CI gates a change: `--seeds` and `--strict` of `run`, and `lint`.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
@@ -125,13 +125,13 @@ fn the_outputs_of_a_single_run_are_refused_with_several_seeds() {
 fn lint(settings: &str, options: &str, code: i32) -> Value {
     let sandbox = Sandbox::empty();
     sandbox.write("p.properties", settings.replace(' ', "\n"));
-    sandbox.run(&format!("lint p.properties {options}"), 0);
-    let line = format!("lint p.properties --strict --format json {options}");
+    sandbox.run(&format!("lint p.properties {options}"), code);
+    let line = format!("lint p.properties --format json {options}");
     sandbox.run(&line, code).json()
 }
 
 #[test]
-fn a_strict_lint_fails_for_each_risk_to_data_and_for_nothing_else() {
+fn lint_fails_for_each_risk_to_data_and_for_nothing_else() {
     let with_secret = format!("acks=all ssl.key.password={SECRET}");
     #[rustfmt::skip]
     let cases: [(&str, &str, &[&str]); 12] = [
@@ -180,21 +180,57 @@ fn lint_faults_the_delivery_timeout_that_a_crash_outlasts() {
 }
 
 #[test]
-fn the_settings_that_lint_advises_remove_the_risk() {
-    for (settings, options) in [
-        ("acks=1 retries=0", ""),
-        (
-            "enable.idempotence=false max.in.flight.requests.per.connection=10",
-            "",
-        ),
-        ("acks=1", "--client librdkafka"),
+fn lint_accepts_only_the_risks_that_are_allowed() {
+    for (settings, allowed, code) in [
+        ("enable.idempotence=false", "duplicates", 0),
+        ("acks=1", "duplicates", 1),
+        ("acks=1", "loss", 1),
+        ("acks=1", "loss,duplicates", 0),
+        ("acks=0", "loss", 0),
+        ("acks=1 retries=3", "loss,duplicates", 1),
+        ("acks=${ACKS}", "loss", 3),
+        ("acks=${ACKS}", "loss,duplicates", 0),
     ] {
-        let report = lint(settings, options, 1);
-        let texts = report["risks"].as_array().unwrap().iter();
-        let advice = texts.map(|it| it["text"].as_str().unwrap().rsplit_once("Set ").unwrap().1);
-        let advice: Vec<_> = advice.map(|it| it.trim_end_matches('.')).collect();
-        lint(&format!("{settings} {}", advice.join(" ")), options, 0);
+        lint(settings, &format!("--allow {allowed}"), code);
     }
+    let report = lint("acks=0", "--allow loss --strict", 0);
+    assert_eq!(report["allowed"][0]["kinds"], json!(["loss"]));
+}
+
+#[test]
+fn a_risk_that_rests_on_an_assumed_load_fails_only_a_strict_lint() {
+    // 32 MiB hold 30,720 records of 1 KiB, which last 3 s at the assumed 10,000 a second.
+    for (settings, given) in [
+        ("max.block.ms=100", "--rate 10000"),
+        ("max.request.size=1000", "--value-bytes 1024"),
+    ] {
+        let report = lint(settings, "", 0);
+        assert_eq!(report["advice"].as_array().unwrap().len(), 1);
+        lint(settings, "--strict", 1);
+        lint(settings, given, 1);
+    }
+}
+
+#[test]
+fn a_default_in_place_of_an_unresolved_value_is_no_known_risk() {
+    for (settings, options, code) in [
+        ("enable.idempotence=${ON}", "--client librdkafka", 3),
+        ("enable.idempotence=${ON} acks=1", "--client librdkafka", 1),
+        ("mp.messaging.outgoing.a.acks=${ACKS}", "", 3),
+        ("max.block.ms=${WAIT}", "", 3),
+        ("linger.ms=${LINGER}", "", 0),
+    ] {
+        lint(settings, options, code);
+    }
+}
+
+#[test]
+fn lint_judges_every_producer_of_a_file_unless_one_is_chosen() {
+    let settings = "mp.messaging.outgoing.a.acks=all mp.messaging.outgoing.b.acks=0";
+    let report = lint(settings, "", 1);
+    assert_eq!(report["risks"], json!([]));
+    assert_eq!(report["other_sections"][0]["section"], "b");
+    lint(settings, "--section a", 0);
 }
 
 #[test]

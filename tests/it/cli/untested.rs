@@ -97,12 +97,12 @@ fn lint_has_a_risk_for_the_settings_with_which_a_run_refuses_records() {
         ("max.block.ms=0\n", 1),
     ] {
         let sandbox = gate(properties);
-        sandbox.run("lint shop.properties --rate 200 --strict", code);
+        sandbox.run("lint shop.properties --rate 200", code);
         sandbox.run(crash, code);
     }
 
     // Such an application waits instead.
-    gate("buffer.memory=262144\n").run("lint shop.properties --rate 200 --strict", 0);
+    gate("buffer.memory=262144\n").run("lint shop.properties --rate 200", 0);
 }
 
 #[test]

@@ -36,9 +36,7 @@ fn lint_and_new_accept_older_clients() {
             "librdkafka 1.9.0 is not simulated; using 2.12.0",
         ),
     ] {
-        sandbox
-            .run(&format!("lint p.properties {flags}"), 0)
-            .has(note);
+        sandbox.lint(&format!("p.properties {flags}")).has(note);
         sandbox
             .run(&format!("new --properties p.properties {flags}"), 0)
             .has(note);

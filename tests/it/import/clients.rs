@@ -50,7 +50,7 @@ fn agreed(name: &str, text: &str) -> (ClientConfig, Printed) {
         Some(Acks::Leader) => "acks=1:",
         _ => "acks=all:",
     };
-    (client, sandbox.run(&format!("lint {name}"), 0).has(acks))
+    (client, sandbox.lint(name).has(acks))
 }
 
 /// Every file in these two folders sets acks=1 and linger.ms=40, beside decoys.
@@ -70,10 +70,7 @@ fn every_format_gives_the_same_client_in_lint_new_and_config_file() {
                 ((folder, 40), Some(Acks::Leader)),
                 "{name}"
             );
-            sandbox
-                .run(&format!("lint {name}"), 0)
-                .has("acks=1:")
-                .has("40 ms");
+            sandbox.lint(&name).has("acks=1:").has("40 ms");
             // A pipe has no extension to go by, and its settings are copied.
             sandbox.pipe(sandbox.read(&name), "new --properties - -o new.toml", 0);
             assert_eq!(first_client(&sandbox, "new.toml"), client, "{name}");
@@ -112,21 +109,21 @@ fn sizes_are_binary_and_other_clients_timeouts_are_ignored() {
 fn lint_says_what_it_detected_assumed_and_ignored() {
     let sandbox = Sandbox::of("import/java");
     sandbox
-        .run("lint spring.yml", 0)
+        .lint("spring.yml")
         .has("read as Spring Boot YAML")
         .has("retries=4")
         .has("`spring.kafka.producer.linger-ms` does not reach the client");
-    sandbox.run("lint compose.log", 0).has("Java client 3.6.1");
+    sandbox.lint("compose.log").has("Java client 3.6.1");
     sandbox
-        .run("lint quarkus.properties", 0)
+        .lint("quarkus.properties")
         .has("`new-orders` of new-orders, audit (")
         .has("Quarkus itself sets acks=1");
     sandbox
-        .run("lint service.env", 0)
+        .lint("service.env")
         .has("not settings of this producer: DB_RETRIES");
     assert_eq!(
         sandbox
-            .run("lint placeholders.properties", 0)
+            .lint("placeholders.properties")
             .out
             .matches("has a placeholder")
             .count(),
@@ -142,7 +139,7 @@ fn lint_says_what_it_detected_assumed_and_ignored() {
         .pipe(
             b"# gr\xf6\xdfe\nacks=1",
             "lint - --rate 20k --value-bytes 2KiB",
-            0,
+            1,
         )
         .has("acks=1:")
         .has("20000 records/s with values of 2048 bytes");
@@ -152,16 +149,16 @@ fn lint_says_what_it_detected_assumed_and_ignored() {
 fn flags_override_detection() {
     let sandbox = Sandbox::of("import/java");
     sandbox
-        .run("lint quarkus.properties --profile dev", 0)
+        .lint("quarkus.properties --profile dev")
         .has("acks=0:");
     sandbox
-        .run("lint quarkus.properties --section audit", 0)
+        .lint("quarkus.properties --section audit")
         .has("linger.ms (5 ms)");
     sandbox
-        .run("lint streams.properties --config-format properties", 0)
+        .lint("streams.properties --config-format properties")
         .has("linger.ms (1 ms)");
     sandbox
-        .run("lint service.env --client librdkafka", 0)
+        .lint("service.env --client librdkafka")
         .has("with librdkafka");
 }
 
@@ -169,15 +166,15 @@ fn flags_override_detection() {
 fn profiles_come_from_documents_and_neighbouring_files() {
     let sandbox = Sandbox::of("import");
     sandbox
-        .run("lint application.yml", 0)
+        .lint("application.yml")
         .has("batches of 16.0 KiB")
         .has("transactional.id shop-0");
     sandbox
-        .run("lint application.yml --profile prod,eu", 0)
+        .lint("application.yml --profile prod,eu")
         .has("batches of 128 KiB")
         .has("retries=7");
     sandbox
-        .run("lint application.yml --profile prod,test", 0)
+        .lint("application.yml --profile prod,test")
         .has("batches of 16.0 KiB");
     sandbox
         .run("lint application.yml --profile prd", 2)

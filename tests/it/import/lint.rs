@@ -1,5 +1,6 @@
 //! Tests `kdrill lint`, which explains and checks real client configuration files.
 
+mod advice;
 mod claims;
 
 use std::fs;
@@ -73,7 +74,7 @@ fn a_yaml_list_may_close_its_bracket_at_the_indentation_of_its_key() {
     let text = "services:\n  shop:\n    command: [\n      serve\n    ]\n    environment:\n      \
         KAFKA_PRODUCER_LINGER_MS: 20\n";
     sandbox.write("good.yml", text);
-    sandbox.run("lint good.yml", 0).has("linger.ms=20");
+    sandbox.lint("good.yml").has("linger.ms=20");
     sandbox.write("bad.yml", format!("{text}      A: b: c\n"));
     let line = text.lines().count() + 1;
     sandbox
@@ -115,14 +116,12 @@ fn the_section_with_producer_settings_is_preferred_to_a_connection_block() {
         shop:\n    environment:\n      KAFKA_BOOTSTRAP_SERVERS: a:1\n      KAFKA_ACKS: 1\n";
     for (name, text) in [("a.json", dotnet), ("b.yml", yaml), ("c.yml", compose)] {
         sandbox.write(name, text);
-        sandbox.run(&format!("lint {name}"), 0).has("acks=1:");
+        sandbox.lint(name).has("acks=1:");
     }
     let scenario = sandbox.run("new --properties a.json --inline", 0);
     let scenario = scenario.has("gzip").out;
     assert_eq!(scenario.matches("\n[[producer]]").count(), 1);
     // Stored scenarios may name the other sections.
-    sandbox.run("lint a.json --section receipts-message", 0);
-    sandbox
-        .run("lint b.yml --section reader", 0)
-        .has("acks=all:");
+    sandbox.lint("a.json --section receipts-message");
+    sandbox.lint("b.yml --section reader").has("acks=all:");
 }

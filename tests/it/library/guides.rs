@@ -269,7 +269,7 @@ fn every_client_sample_sets_the_linger() {
     for row in table.lines().skip(2) {
         let code: Vec<_> = row.split('`').skip(1).step_by(2).collect();
         sandbox.write(code[0], code[1..].join("\n"));
-        sandbox.run(&format!("lint {}", code[0]), 0).has(".ms=20");
+        sandbox.lint(code[0]).has(".ms=20");
     }
 }
 

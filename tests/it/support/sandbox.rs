@@ -114,6 +114,13 @@ impl Sandbox {
         self.pipe("", line, code)
     }
 
+    /// Runs `lint` for what it prints, whichever risks it finds.
+    #[track_caller]
+    pub fn lint(&self, arguments: &str) -> Printed {
+        let all = "loss,duplicates,retries,timeout,blocking,size";
+        self.run(&format!("lint {arguments} --allow {all}"), 0)
+    }
+
     #[track_caller]
     pub fn pipe(&self, input: impl AsRef<[u8]>, line: &str, code: i32) -> Printed {
         let mut child = self.command(line).spawn().expect("it starts");

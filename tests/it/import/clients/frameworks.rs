@@ -54,7 +54,7 @@ fn a_stream_binding_has_its_own_names_which_the_binders_properties_override() {
         .pipe(BINDING, "new --properties -", 0)
         .has("topic = \"orders\"");
     sandbox
-        .pipe(BINDING, "lint - --section default", 0)
+        .pipe(BINDING, "lint - --section default", 3)
         .has("batches of 16.0 KiB");
 }
 

@@ -70,7 +70,7 @@ fn the_version_names_the_release_of_kafka_python() {
     let sandbox = Sandbox::of("import");
     sandbox.write("p.py", kafka_python("", "bootstrap_servers='a:9092'"));
     sandbox
-        .run("lint p.py --version 1.4.7", 0)
+        .lint("p.py --version 1.4.7")
         .has("kafka-python 1.4.7")
         .has("no retries");
     sandbox.run("new --properties p.py --version 1.4.7 -o a.toml", 0);

@@ -136,7 +136,7 @@ fn a_conf_file_with_properties_is_still_read() {
     let text = "# func () {\nacks=1\nclient.id=${NAME:shop}\n";
     assert!(agreed("producer.conf", text).0.java().is_some());
     let sandbox = Sandbox::of("import");
-    sandbox.pipe("extra {\nacks=1", "lint - --config-format properties", 0);
+    sandbox.pipe("extra {\nacks=1", "lint - --config-format properties", 1);
 }
 
 #[test]
@@ -211,8 +211,8 @@ fn the_stand_in_for_a_named_library_is_a_valid_configuration() {
         let (_, nearest) = advice.split_once("nearest simulated client is ").unwrap();
         let (client, settings) = nearest.split_once(" with ").unwrap();
         let settings = settings.split_once(". ").unwrap().0;
-        let line = format!("lint - --client {client}");
-        let printed = sandbox.pipe(settings.replace(", ", "\n"), &line, 0);
+        sandbox.write("p.properties", settings.replace(", ", "\n"));
+        let printed = sandbox.lint(&format!("p.properties --client {client}"));
         assert!(!printed.out.contains("not simulated"), "{}", printed.out);
         let all = printed.out.split_once("It sets").unwrap().1;
         assert!(settings.split(", ").all(|it| all.contains(it)), "{all}");

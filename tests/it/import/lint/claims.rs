@@ -42,8 +42,8 @@ impl Linted {
     fn new((client, version): (&str, &str), settings: &str, load: &str) -> Self {
         let sandbox = Sandbox::empty();
         sandbox.write("p.properties", settings.replace(' ', "\n"));
-        let line = format!("lint p.properties --client {client} --version {version} {load}");
-        let text = sandbox.run(&line, 0).out;
+        let line = format!("p.properties --client {client} --version {version} {load}");
+        let text = sandbox.lint(&line).out;
         Self {
             sandbox,
             client: format!("client = '{client}'\nversion = '{version}'"),
