@@ -104,7 +104,7 @@ impl Session {
         late.map(Miss::Late).or((!has_hit).then_some(Miss::All))
     }
 
-    /// An outcome that `expectation` forbids, and that a fault would have caused at another instant,
+    /// An outcome that `expectation` forbids, and that a fault could cause at another instant,
     /// because a real client lacks the guarantee against it.
     pub(crate) fn avoided_by_chance(&self, expectation: &Expectation) -> Option<RecordOutcome> {
         let simulation = &self.simulation;
