@@ -24,12 +24,11 @@ const ORDINARY_BYTE_RATE: f64 = 1e9;
 impl Session {
     /// Those that no expectation's result states: first the gaps, and then all others.
     pub(crate) fn caveats(&self) -> Vec<Caveat> {
-        // The verdict of `serve` has its own account of the faults.
-        if self.is_live() {
-            return Vec::new();
-        }
         let mut caveats = self.gaps();
         caveats.retain(|it| !self.is_decided_by(it));
+        if self.is_live() {
+            return caveats;
+        }
         caveats.extend(self.unapplied_retention());
         caveats.extend(self.expectation_caveats());
 
@@ -46,12 +45,17 @@ impl Session {
 
     /// The commands that tested nothing, and the settings and hardware that the run lacks.
     pub(crate) fn gaps(&self) -> Vec<Caveat> {
+        // The verdict of `serve` has its own account of the faults.
+        if self.is_live() {
+            return self.unsimulated_commands().collect();
+        }
         let mut gaps: Vec<_> = self.refused_commands().collect();
         gaps.extend(self.late_commands());
         gaps.extend(self.idle_commands());
         gaps.extend(self.unsimulated_commands());
-        // An operator's commands are no faults, and the rehearsal or runbook judges them.
-        let is_response = |at| self.rehearsal.is_some() && self.timeline_times().all(|it| it != at);
+        // What an operator or a learner types is no fault, and has a judgement of its own.
+        let has_player = self.rehearsal.is_some() || self.challenge().is_some();
+        let is_response = |at| has_player && self.timeline_times().all(|it| it != at);
         for gap in &mut gaps {
             gap.decisive_from.take_if(|at| is_response(*at));
         }

@@ -13,19 +13,16 @@ use crate::os::interrupt::Interrupted;
 
 impl Session {
     /// For a run whose expectations only describe it, and decide no check.
-    pub(crate) const fn judge_as_written(&mut self) {
+    #[doc(hidden)]
+    pub const fn judge_as_written(&mut self) {
         self.is_judged_as_written = true;
-    }
-
-    /// Real clients can be neither continued nor repeated, so `serve` has rules of its own.
-    fn tests_limits(&self) -> bool {
-        !self.is_judged_as_written && !self.is_live()
     }
 
     /// A copy of the run from before it is finished, if a limit may need it.
     pub(super) fn continuable(&self) -> Option<Self> {
         let judge = self.insight.judge();
-        let may_continue = self.tests_limits()
+        let may_continue = !self.is_judged_as_written
+            && !self.is_live()
             && self.end() <= self.now()
             && (0..judge.judgements().len()).any(|it| judge.is_lasting(it))
             && self.has_commands();
@@ -38,7 +35,7 @@ impl Session {
 
     /// Failures come first, because they decide more than a doubt does.
     pub(super) fn test_limits(&mut self, unfinished: Option<Self>) {
-        if !self.tests_limits() || self.held_limits().is_empty() {
+        if self.is_judged_as_written || self.held_limits().is_empty() {
             return;
         }
         let tried = self.try_other_instants();
@@ -58,7 +55,7 @@ impl Session {
         self.insight.judge().held_limits().collect()
     }
 
-    /// A lesson's commands are its author's, and what a learner adds changes no goal.
+    /// A lesson's expectations describe its run, whatever that tests.
     fn deciding_gap<'a>(&self, index: usize, gaps: &'a [Caveat]) -> Option<&'a Caveat> {
         let expectation = &self.insight.judge().expectations()[index];
         let decides = |it: &&Caveat| {
@@ -72,7 +69,8 @@ impl Session {
         if tried.is_err() {
             return Some("kdrill was interrupted while it tested that".to_owned());
         }
-        let judge = self.insight.judge();
+        // `serve` knows the settings of real clients only from their requests, and judges those.
+        let judge = Some(self.insight.judge()).filter(|_| !self.is_live())?;
         // A longer run has shown what became of a backlog.
         let forecast = judge.forecast(index).filter(|_| self.continued.is_none());
         let guarantee = judge.missing_guarantee(index, &self.simulation);

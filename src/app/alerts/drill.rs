@@ -69,6 +69,7 @@ impl Drill {
     /// soon as that returns false.
     pub(super) fn run(&self, continues: &mut dyn FnMut(SimSpan) -> bool) -> Option<Outcome> {
         let mut session = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
+        session.judge_as_written();
         let mut end = self.end;
         let mut reported = SimTime::ZERO;
         let mut report = |now: SimTime| {

@@ -39,9 +39,12 @@ impl Comparison {
         }
     }
 
-    /// Whether the runs are identical, according to their digests.
+    /// Whether the runs are identical, according to their digests and the results of the
+    /// expectations that both have.
     pub(crate) fn is_same(&self) -> bool {
-        self.a.report.digest == self.b.report.digest
+        let [a, b] = [&self.a.report, &self.b.report];
+        let mut pairs = a.expectations.iter().zip(&b.expectations);
+        a.digest == b.digest && pairs.all(|(a, b)| a.name != b.name || a.held == b.held)
     }
 
     /// The comparison as JSON, with the changes from A to B, and the summary and caveats of each.

@@ -193,7 +193,11 @@ fn head(text: &mut String, letter: &str, side: &Side) {
 
 fn parting(text: &mut String, comparison: &Comparison) {
     let Some(parting) = &comparison.parting else {
-        text.push_str("\nThe runs are identical.\n");
+        text.push_str(if comparison.is_same() {
+            "\nThe runs are identical.\n"
+        } else {
+            "\nThe runs have the same events, but their expectations have other results.\n"
+        });
         return;
     };
     if parting.at.as_nanos() == 0 && parting.a.is_empty() && parting.b.is_empty() {

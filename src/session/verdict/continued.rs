@@ -8,7 +8,7 @@ use crate::insight::diagnosis::triage::{Symptom, Triage};
 use crate::insight::observation::events::message::count;
 use crate::insight::verdict::expect::judge::overruling::Ground;
 use crate::insight::verdict::expect::judge::{Outcome, blind_spots};
-use crate::os::interrupt::Interrupted;
+use crate::os::interrupt::{self, Interrupted};
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::session::faults::{self, Fault, Remainder};
@@ -99,7 +99,7 @@ impl Session {
     pub(super) fn continuation(&self) -> Option<Continuation> {
         let mut limits = self.held_limits();
         limits.retain(|&it| self.insight.judge().is_lasting(it));
-        if limits.is_empty() || !self.is_over() {
+        if limits.is_empty() || !self.is_over() || self.is_live() {
             return None;
         }
         let triage = LazyCell::new(|| Triage::of(&self.simulation, &self.insight, None));
@@ -147,7 +147,7 @@ impl Session {
                 let mut ended = copy.clone();
                 ended.simulation.end_at(now);
                 ended.finish();
-                crate::os::interrupt::check()?;
+                interrupt::check()?;
                 limits.retain(|&it| !self.adopt_later(it, &ended, Outcome::Failed));
                 for index in limits.drain(..if is_last { limits.len() } else { 0 }) {
                     self.adopt_last(index, &ended, &faults, is_done);
@@ -185,16 +185,25 @@ impl Session {
         }
         let end = short_time(longer.now());
         let judge = longer.insight.judge();
-        let unmet = faults
-            .iter()
-            .find(|it| it.remainder == Remainder::FailsConnections && it.is_in_force(longer.now()));
+        let is_unmet = |fault: &&Fault| {
+            let has_harmed = || {
+                let triage = Triage::of(&longer.simulation, &longer.insight, None);
+                let mut harms = triage.problems.iter().flat_map(|it| &it.harms);
+                harms.any(|it| faults::behind(faults, it).contains(fault))
+            };
+            fault.remainder == Remainder::FailsConnections
+                && fault.is_in_force(longer.now())
+                && judge.depends_on_outage(index)
+                && !has_harmed()
+        };
         let moving = longer.simulation.moving_partitions().len() as u64;
 
         let reason = if !is_done {
             let until = blind_spots::until(self.now() + horizon(self.simulation.config()));
             let line = &faults[0].line;
             format!(
-                "`{line}` is still in force, and the run is too large to continue beyond {end}; try {until}"
+                "`{line}` is still in force, and the run is too large to continue beyond {end}; \
+                 try {until}"
             )
         } else if let Some(forecast) = judge.forecast(index) {
             format!("even if the run continues to {end}, {forecast}")
@@ -209,8 +218,8 @@ impl Session {
                 count(moving, "partition")
             )
         } else if let Some(reason) = judge.missing_guarantee(index, &longer.simulation) {
-            format!("if the run continues, {reason}")
-        } else if let Some(fault) = unmet.filter(|_| judge.depends_on_outage(index)) {
+            reason
+        } else if let Some(fault) = faults.iter().find(is_unmet) {
             format!(
                 "`{}` is still in force at {end}, and fails the next connection; add a restart or \
                  `link reset` to the timeline, or end the fault",

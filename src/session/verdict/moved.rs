@@ -2,6 +2,7 @@
 //! fault may come only then, and seeds do not vary the instant of a constant load or a heartbeat.
 
 use super::Session;
+use crate::compact::push_new;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::insight::verdict::expect::judge::exposure::Shift;
 use crate::insight::verdict::expect::judge::overruling::Ground;
@@ -34,7 +35,7 @@ impl Session {
     pub(super) fn shifts(&self) -> Vec<Try> {
         let judge = self.insight.judge();
         let mut producers = self.spec.scenario.config.producers.iter();
-        if producers.any(|it| !it.script.is_empty()) {
+        if self.is_live() || producers.any(|it| !it.script.is_empty()) {
             return Vec::new();
         }
 
@@ -183,7 +184,7 @@ impl Session {
         for (path, at) in commands.chain(windows) {
             let moved = shift.apply(at, self.end());
             if moved != at {
-                crate::compact::push_new(&mut sets, format!("{path}={}", moment(moved)));
+                push_new(&mut sets, format!("{path}={}", moment(moved)));
             }
         }
         self.spec.typed().next().is_none().then_some(sets)

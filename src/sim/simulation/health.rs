@@ -9,7 +9,7 @@ use crate::sim::command::operation::{Address, AddressFault, Credential, Validity
 use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::symptom::{Logins, Seen, SymptomKind};
-use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex};
+use crate::sim::ids::{BrokerIndex, PartitionIndex, ProducerIndex, TopicIndex};
 use crate::sim::runtime::access::Access;
 use crate::sim::runtime::network::Direction;
 use crate::sim::simulation::Simulation;
@@ -76,6 +76,13 @@ impl Simulation {
 
     pub(crate) fn is_rolling(&self) -> bool {
         self.cluster.is_rolling()
+    }
+
+    /// Whether the broker leads a partition of the topic.
+    pub(crate) fn leads_in(&self, broker: BrokerIndex, topic: TopicIndex) -> bool {
+        let image = self.cluster.controller().image();
+        let mut partitions = image.topic(topic).partitions.iter();
+        partitions.any(|&it| image.partition(it).leader == Some(broker))
     }
 
     /// The time from `at` to the broker's next heartbeat, at the phase of its last one.

@@ -6,12 +6,13 @@ use serde_json::{Value, json};
 
 use crate::support::sandbox::{SECRET, Sandbox};
 
-/// With `acks=1`, the crash loses a record only if one is on its way to the followers.
+/// With `acks=1`, the crash loses a record only if one is on its way to the followers. At this
+/// rate, some seeds have no such record at any instant that is tried.
 const GATE: &str = r#"
 scenario.duration = "16s"
 cluster.brokers = 3
 topic = [{ name = "orders", replication-factor = 3 }]
-producer = [{ name = "shop", config = { acks = "1", linger.ms = 0 }, load = [{ topic = "orders", rate = 300, arrival = "poisson" }] }]
+producer = [{ name = "shop", config = { acks = "1", linger.ms = 0 }, load = [{ topic = "orders", rate = 40, arrival = "poisson" }] }]
 timeline = [{ at = "2s", do = "broker kill leader:orders-0 --for 11s" }]
 expect = [{ no = ["lost"] }]
 "#;
@@ -23,7 +24,7 @@ fn gate() -> Sandbox {
     sandbox
 }
 
-/// The seeds that fail and those that hold, each in a process of its own.
+/// The seeds that fail and the others, each in a process of its own.
 fn single_runs(sandbox: &Sandbox) -> (Vec<u64>, Vec<u64>) {
     (1..=SEEDS).partition(|seed| {
         let line = format!("gate.toml -q --replay-budget 0 --seed {seed}");
@@ -55,24 +56,35 @@ fn a_check_fails_with_the_seeds_that_fail_alone_and_says_how_to_replay_the_first
         .run(&format!("{check} --format junit"), 1)
         .has(&format!("<failure message=\"{summary}\""));
 
-    // A pass by chance names the command, and fails only a strict check.
-    let single = format!("gate.toml -q --seed {}", lucky[0]);
-    let advice = format!("run `kdrill gate.toml --seed {} --seeds 20`", lucky[0]);
-    sandbox.run(&single, 0).has(&advice);
+    // Chance is no pass.
+    assert_eq!(report["seeds"]["inconclusive"], json!(lucky));
     sandbox
-        .run(&format!("{single} --strict"), 1)
-        .has("The check fails, because --strict counts a caveat: \"no acknowledged-loss\" may hold by chance").has("Set acks=all");
-    let single = format!("gate.toml --strict --seed {}", lucky[0]);
+        .run(&format!("gate.toml -q --seed {}", lucky[0]), 3)
+        .has("which lacks acks=all");
+}
+
+#[test]
+fn a_strict_check_fails_on_a_caveat_in_every_format() {
+    let sandbox = gate();
+    let check = "gate.toml --set acks=all --set \
+                 \"expect=[{metric='producer.shop.kdrill-oldest-batch-age-ms', below=1000}]\"";
+    sandbox.run(&format!("{check} -q"), 0);
+
+    let strict = format!("{check} --strict");
     sandbox
-        .run(&format!("{single} --format junit"), 1)
+        .run(&format!("{strict} -q"), 1)
+        .has("The check fails, because --strict counts a caveat")
+        .has("checks only the last sample");
+    sandbox
+        .run(&format!("{strict} --format junit"), 1)
         .has("failures=\"1\"");
     sandbox
-        .run(&format!("{single} --format junit -o report.xml"), 1)
+        .run(&format!("{strict} --format junit -o report.xml"), 1)
         .has("the check failed; the report is in report.xml");
     sandbox
-        .run(&format!("{single} --format csv"), 1)
+        .run(&format!("{strict} --format csv"), 1)
         .has("--strict fails on a caveat");
-    sandbox.run(&format!("{single} --seeds 1"), 1);
+    sandbox.run(&format!("{strict} --seeds 1"), 1);
 }
 
 #[test]

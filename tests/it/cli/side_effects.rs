@@ -137,7 +137,7 @@ fn a_strict_check_fails_on_skipped_offsets_now_or_later_and_shows_their_fix() {
     let check = "s.toml --brief --strict";
     sandbox
         .run(check, 1)
-        .has("ignores records that consumers skip: with --until");
+        .has("unlike `no = [\"skipped\"]`: with --until");
     sandbox
         .run(&format!("{check} --until 90s"), 1)
         .has("Set `auto.offset.reset=earliest`");
@@ -145,7 +145,7 @@ fn a_strict_check_fails_on_skipped_offsets_now_or_later_and_shows_their_fix() {
 }
 
 #[test]
-fn a_strict_check_fails_if_a_rolling_restart_never_ends() {
+fn a_check_is_inconclusive_if_a_rolling_restart_never_ends() {
     let roll = "{ at = '5s', do = 'broker restart * --roll' }";
     let check = |timeline: &str, code| {
         let text = format!(
@@ -154,11 +154,11 @@ fn a_strict_check_fails_if_a_rolling_restart_never_ends() {
             timeline = [{timeline}]
             expect = [{{ no = ['lost'] }}]"
         );
-        sandbox(&text).run("s.toml --brief --strict", code)
+        sandbox(&text).run("s.toml --brief", code)
     };
     check(roll, 0);
     let cut = "{ at = '1s', do = 'link cut 3 *' }";
-    check(&format!("{cut}, {roll}"), 1).has("restart has 2 brokers to go");
+    check(&format!("{cut}, {roll}"), 3).has("the roll has 2 brokers to go");
 }
 
 #[test]

@@ -23,15 +23,15 @@ fn gate(properties: &str) -> Sandbox {
 }
 
 #[test]
-fn a_strict_check_fails_if_it_cannot_read_a_setting_that_decides_the_run() {
+fn a_check_does_not_pass_if_it_cannot_read_a_setting_that_decides_the_run() {
     gate("broker.id=1\nlog.dirs=/data\nnum.io.threads=8\n")
-        .run(CHECK, 1)
-        .has("shop.properties is not applied");
+        .run("gate.toml", 2)
+        .has("this is a broker's configuration");
 
     let open = gate("acks=${ACKS}\n");
-    open.run(CHECK, 1).has("gives no value for acks");
-    let report = open.run("gate.toml --format json", 0).json();
-    assert_eq!(report["caveats"][0]["kind"], "config-not-applied");
+    open.run("gate.toml", 3).has("gives no value for acks");
+    let report = open.run("gate.toml --format json --set expect=[]", 0);
+    assert_eq!(report.json()["caveats"][0]["kind"], "config-not-applied");
     open.run(&format!("{CHECK} --set acks=all"), 0);
 
     gate("acks=${ACKS:all}\nbootstrap.servers=${KAFKA}\nclient.id=${HOST}\n").run(CHECK, 0);

@@ -263,7 +263,7 @@ fn records_behind_a_frozen_high_watermark_are_reported_as_unreadable() {
         "{}",
         result(&report)
     );
-    assert_eq!(report["caveats"][0]["kind"], "unreadable-records");
+    assert_eq!(verdicts(&report), [None]);
 }
 
 #[test]

@@ -242,22 +242,6 @@ fn events_that_the_run_cannot_have_are_pointed_out() {
 }
 
 #[test]
-fn from_without_reduce_is_pointed_out() {
-    let expect = "{ metric = 'ledger.records-acked', from = '1s', above = 2000 }";
-    let text = scenario("", "", &[], expect);
-    let (outcome, observed) = &judged(&text)[0];
-    assert!(
-        *outcome == Held && observed.contains("only the last sample counts"),
-        "{observed}"
-    );
-    let notes = |text: &str| open_text(text, Memory::ForwardsOnly).scenario().notes.len();
-    assert_eq!(
-        notes(&text),
-        notes(&text.replace("from =", "reduce = 'last', from =")) + 1
-    );
-}
-
-#[test]
 fn a_topic_that_ignores_the_brokers_defaults_gets_a_note() {
     let text =
         scenario("", "", &[], "").replace("brokers = 3", "brokers = 3, config.num.partitions = 6");
@@ -332,7 +316,7 @@ fn a_load_that_keeps_up_has_no_unsent_records() {
         (9, "rate app 0"),
         (12, "rate app 250"),
     ];
-    let expect = "{ metric = 'ledger.records-unsent', reduce = 'max', equals = 0 }";
+    let expect = "{ metric = 'ledger.records-unsent', reduce = 'max', equals = 0, to = '30s' }";
     for client in ["", "client = 'librdkafka'"] {
         for (load, timeline) in [
             ("arrival = 'poisson'", &[][..]),
@@ -349,7 +333,7 @@ fn a_load_that_keeps_up_has_no_unsent_records() {
 #[test]
 fn the_dashboard_shows_a_reason_in_full() {
     let sandbox = Sandbox::of("sweep");
-    let expect = "{ no = ['acknowledged-loss'] }, { metric = 'ledger.records-acked', from = '1s', above = 9 }";
+    let expect = "{ no = ['acknowledged-loss'] }";
     sandbox.write(
         "late.toml",
         scenario("config.acks = 1", "", &[(27, "broker kill 1")], expect),
@@ -364,7 +348,6 @@ fn the_dashboard_shows_a_reason_in_full() {
     for text in [
         "inconclusive no acknowledged-loss",
         "at risk when the run ended",
-        "only the last sample counts",
     ] {
         assert!(words.join(" ").contains(text), "{screen}");
     }

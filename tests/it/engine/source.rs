@@ -231,7 +231,10 @@ fn crashing_only_a_pipelines_consumer_or_cloning_its_producer_is_refused() {
         "expect = [",
         "expect = [{ event = \"command-refused\", count = { exactly = 2 } }, ",
     );
-    assert_kept(&run_text(&text));
+    let mut session = crate::support::open_text(&text, kdrill::session::Memory::ForwardsOnly);
+    session.judge_as_written();
+    let _ended = session.advance_to(session.end(), u64::MAX);
+    assert_kept(&session);
 }
 
 const REJECTION: (f64, &str) = (5.0, "inject INVALID_RECORD --partition out-0");

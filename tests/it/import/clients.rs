@@ -201,9 +201,9 @@ fn lint_rejects_a_file_without_producer_settings() {
     sandbox
         .run(
             "run base.toml --set producer.p.config-file=server.properties",
-            0,
+            2,
         )
-        .has("NOT APPLIED");
+        .has("this is a broker's configuration");
 }
 
 #[test]

@@ -121,7 +121,7 @@ fn a_value_that_the_inputs_leave_open_is_a_guess_until_it_is_set() {
         sandbox.write(input.rsplit_once(' ').unwrap().1, text);
         sandbox.run(&format!("new {input} --rate 5 -o s.toml"), 0);
         let guesses = |flags: &str| {
-            let line = format!("run s.toml --format json --replay-budget 0 {flags}");
+            let line = format!("run s.toml --format json --set expect=[] --until 1s {flags}");
             sandbox.run(&line, 0).json()["guesses"].to_string()
         };
         assert!(guesses("").contains(guess), "{input}");
@@ -148,7 +148,7 @@ fn a_setting_confirms_only_the_guess_of_its_own_producer() {
         ("child.toml", true),
         ("child.toml --set producer.b.config.acks=1", false),
     ] {
-        let line = format!("run {arguments} --format json --replay-budget 0");
+        let line = format!("run {arguments} --format json --set expect=[] --until 1s");
         let guesses = sandbox.run(&line, 0).json()["guesses"].to_string();
         assert_eq!(guesses.contains("config.acks"), is_guessed, "{arguments}");
     }

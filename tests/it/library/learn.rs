@@ -258,7 +258,7 @@ fn verify_finds_each_kind_of_unsound_challenge() {
         ("at = \"1s\"", "at = \"8s\"", "doing nothing fails"),
         (
             goals,
-            "{ event = 'pool-exhausted', count.at-most = 0 }",
+            "{ metric = 'producer.p.buffer-available-bytes', reduce = 'min', above = 1 }",
             "sending nothing fails",
         ),
         ("equals = 0 } }", "above = 0 } }", "one choice is right"),

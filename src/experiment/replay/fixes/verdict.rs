@@ -224,7 +224,7 @@ impl Replayer<'_> {
                 .outcomes
                 .iter()
                 .filter(|(it, _)| it.seed == 0 && it.overrides.is_empty());
-            (spec.is_upper_limit() || symptom.class() >= Class::Expectation)
+            (!spec.may_describe_harm() || symptom.class() >= Class::Expectation)
                 && fails(after, index)
                 && !unfixed.any(|(_, it)| fails(it, index))
         });

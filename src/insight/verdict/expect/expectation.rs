@@ -67,6 +67,14 @@ impl Expectation {
         }
     }
 
+    /// Whether a fix may fail it by curing a harm: it requires something, or an exact value.
+    pub(crate) fn may_describe_harm(&self) -> bool {
+        match &self.check {
+            Check::Metric(it) => !matches!(it.bound, Bound::Below(_)),
+            _ => !self.is_upper_limit(),
+        }
+    }
+
     /// The times that its table gives, each with its key.
     pub(crate) fn times(&self) -> Vec<(&'static str, SimTime)> {
         let (from, to) = match &self.check {

@@ -291,7 +291,7 @@ impl Judge {
     }
 
     pub(crate) fn read_limits(&mut self, records: Records<'_>) {
-        self.exposure.read_phases(records.simulation);
+        self.exposure.read(records.simulation);
         for ((_, state), judgement) in self.each() {
             if let State::Limit(state) = state
                 && let Some(decision) = state.read(records)

@@ -58,45 +58,34 @@ fn the_predicted_failures_begin_when_a_longer_run_has_them() {
 }
 
 #[test]
-fn a_limit_that_would_fail_later_holds_with_a_caveat() {
-    let limited = expired_credentials().expect("min-delivered = '99%'");
-    let report = limited.expect("max-blocked = '1s'").report();
-    assert_eq!(verdicts(&report), [Some(true); 2]);
-    assert_eq!(caveat_kinds(&report), ["fails-later"]);
+fn a_limit_that_would_fail_later_fails() {
+    let report = expired_credentials().expect("min-delivered = '99%'");
+    assert_eq!(verdicts(&report.measured()), [Some(false)]);
 
     let grown = keyed().group("members = 1").at(20_000, GROW);
     let report = grown.expect("no = ['split-key']").report();
-    assert_eq!(verdicts(&report), [Some(true)]);
-    assert_eq!(caveat_kinds(&report), ["keys-will-move"]);
+    assert_eq!(verdicts(&report), [Some(false)]);
+    assert!(caveat_kinds(&report).is_empty());
 }
 
 #[test]
-fn a_harmful_fault_just_before_the_end_leaves_a_limit_with_a_caveat() {
+fn a_harmful_fault_just_before_the_end_fails_a_limit_that_has_held_so_far() {
     for (load, command) in [
         ("key.uniform = 500", "producer crash shop"),
         (TRANSACTIONAL, "request delay EndTxn 50s --from shop"),
     ] {
         let shop = Shop::new(20).load(load).at(57_000, command);
         let report = shop.expect("min-delivered = '92%'").report();
-        assert_eq!(verdicts(&report), [Some(true)], "{command}");
-        assert_eq!(caveat_kinds(&report), ["fails-later"], "{command}");
+        assert!(number(&report["summary"]["delivery"]["delivered_share"]) >= 0.92);
+        assert_eq!(verdicts(&report), [Some(false)], "{command}");
     }
 }
 
 #[test]
-fn without_a_budget_or_in_a_sweep_the_fault_is_only_named() {
-    let shop = expired_credentials().expect("min-delivered = '99%'");
-    let report = shop.measured();
+fn without_a_budget_and_a_limit_the_fault_is_only_named() {
+    let report = expired_credentials().measured();
     assert!(report["outlook"]["continued"].is_null());
     assert!(result(&report).contains("`credentials expire shop` at 10 s is still in force"));
-    assert_eq!(caveat_kinds(&report), ["still-in-force"]);
-
-    let sweep = shop.printed("sweep FILE --seeds 2");
-    assert!(sweep.contains("holds only so far"), "{sweep}");
-
-    let deployed = keyed().at(10_000, "deploy shop linger.ms=10");
-    let report = deployed.expect("min-delivered = '99%'").measured();
-    assert!(result(&report).contains("is still in force") && caveat_kinds(&report).is_empty());
 }
 
 #[test]

@@ -177,14 +177,16 @@ fn harm_after_a_window_leaves_its_limit_proved() {
 }
 
 #[test]
-fn a_load_without_a_rate_is_unproved_after_a_crash_unless_it_had_finished() {
-    for (records, outcome) in [(50, Outcome::Held), (50_000, Outcome::Inconclusive)] {
-        let shop = Shop::new(
-            "",
-            &format!("rate = 'max', await = 'each', records = {records}"),
-        );
-        assert_eq!(shop.outcomes(&["5s producer crash app"], &[P99]), [outcome]);
-    }
+fn a_load_without_a_rate_is_unproved_after_a_crash_but_not_after_its_last_record() {
+    let outcomes = |records, timeline| {
+        let load = format!("rate = 'max', await = 'each', records = {records}");
+        Shop::new("", &load).outcomes(timeline, &[P99])
+    };
+    assert_eq!(outcomes(50, &[]), [Outcome::Held]);
+    assert_eq!(
+        outcomes(50_000, &["5s producer crash app"]),
+        [Outcome::Inconclusive]
+    );
 }
 
 #[test]

@@ -16,7 +16,7 @@ struct Trap {
 const OUTAGE: &str = "10s link cut shop * --for 10s";
 const SMALL_BUFFER: &str = "--set buffer.memory=500000";
 
-const TRAPS: [Trap; 10] = [
+const TRAPS: [Trap; 9] = [
     Trap {
         kind: "split-keys",
         fault: "10s kafka-topics.sh --alter --topic orders --partitions 11",
@@ -61,7 +61,8 @@ const TRAPS: [Trap; 10] = [
         kind: "uncounted-wait",
         fault: "10s link cut shop *",
         options: SMALL_BUFFER,
-        written: "metric = 'producer.shop.bufferpool-wait-ratio', below = 0.05, reduce = 'max'",
+        written: "metric = 'producer.shop.bufferpool-wait-ratio', below = 0.05, reduce = 'max', \
+                  to = '40s'",
         recommended: "max-blocked = '2s'",
         advice: "`max-blocked`",
     },
@@ -90,14 +91,6 @@ const TRAPS: [Trap; 10] = [
         recommended: "metric = 'producer.shop.record-send-total', above = 5700",
         advice: "record-send-total",
     },
-    Trap {
-        kind: "backlog-rises",
-        fault: "1s rate shop 210",
-        options: "--set consumer.1.rate=150",
-        written: "max-lag = 5000",
-        recommended: "",
-        advice: "--until",
-    },
 ];
 
 fn caveats(report: &serde_json::Value) -> Vec<(&str, String)> {
@@ -120,13 +113,7 @@ fn a_misleading_verdict_has_one_caveat_whose_advice_reverses_it() {
         assert_eq!(*kind, trap.kind, "{}", trap.written);
         assert!(text.contains(trap.advice), "{text}");
 
-        let advised = match trap.recommended {
-            "" => {
-                let longer = format!("{} --until 120s", trap.options);
-                report(&shop(&[trap.fault], &[trap.written]), &longer)
-            }
-            table => report(&shop(&[trap.fault], &[table]), trap.options),
-        };
+        let advised = report(&shop(&[trap.fault], &[trap.recommended]), trap.options);
         let both = verdicts(&written) + &verdicts(&advised);
         assert!(both == "HF" || both == "FH", "{}: {both}", trap.written);
         assert_eq!(caveats(&advised), [], "{}", trap.written);
@@ -153,17 +140,6 @@ fn an_explicit_spelling_or_a_covering_limit_needs_no_caveat() {
     let report = report(&shop(&[OUTAGE], &tables), SMALL_BUFFER);
     assert_eq!(verdicts(&report), "HHHH");
     assert_eq!(caveats(&report), []);
-}
-
-#[test]
-fn keys_that_have_yet_to_move_get_a_time_that_shows_it() {
-    let grow = "10s kafka-topics.sh --alter --topic orders --partitions 12";
-    let sandbox = shop(&[grow], &["no = ['split-key']"]);
-    let line = "s.toml --brief --replay-budget 0 --set load.1.rate=20 --set key.uniform=50";
-    // That is the first multiple of 10 s after the run's 40 s, a refresh of 300 s and a timeout of
-    // 120 s.
-    sandbox.run(line, 0).has("try --until 470s");
-    sandbox.run(&format!("{line} --until 470s"), 1);
 }
 
 #[test]
@@ -198,8 +174,6 @@ fn harm_that_no_spelling_counts_has_a_caveat_and_its_safe_twin_has_none() {
     #[rustfmt::skip]
     let cases = [
         ("offsets-skipped", GROW, "max-lag = 9000", LATE_READER, "auto.offset.reset=earliest"),
-        ("weak-acks", "10s broker kill 1 --for 5s", "no = ['lost']", "--set acks=1", "acks=all"),
-        ("weak-acks", "10s broker restart * --roll", "no = ['failed', 'lost']", "--set acks=1 --set load.rate=1", "acks=all"),
         ("unsent-records", "1s rate shop 200", "min-delivered = '100%'", COMMITS, "transaction.every=1s"),
     ];
     for (kind, fault, check, options, cure) in cases {

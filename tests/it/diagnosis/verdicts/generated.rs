@@ -11,9 +11,9 @@ use kdrill::sim::time::SimSpan;
 use serde_json::Value;
 
 use super::oracle::Oracle;
-use super::{GROW, IMPATIENT, PLAIN, judged, scenario};
-use crate::support::run_text;
+use super::{GROW, IMPATIENT, PLAIN, scenario};
 use crate::support::sandbox::Sandbox;
+use crate::support::{open_text, run_text};
 
 const CLIENTS: [&str; 6] = [
     "config.buffer.memory = 65536\nconfig.max.block.ms = 500",
@@ -48,6 +48,15 @@ type Case = (String, Outcome);
 
 const fn outcome(holds: bool) -> Outcome {
     if holds { Held } else { Failed }
+}
+
+/// The outcomes of the one run that the oracle has seen, without a longer or a moved one.
+fn as_written(text: &str) -> Vec<(Outcome, String)> {
+    let mut session = open_text(text, Memory::ForwardsOnly);
+    session.judge_as_written();
+    let _ended = session.advance_to(session.end(), u64::MAX);
+    let all = session.insight().judgements().iter();
+    all.map(|it| (it.outcome, it.observed.clone())).collect()
 }
 
 /// One value for each 100 ms, from the CSV report.
@@ -325,7 +334,7 @@ fn check_verdicts(runs: usize) {
         let unsettled = unsettled(&loaded);
         let fails_later = !unsettled.is_empty() && fails_later(&loaded);
         for (case @ (keys, expected), (found, observed)) in
-            all.iter().zip(judged(&text(&tables.join(",\n"))))
+            all.iter().zip(as_written(&text(&tables.join(",\n"))))
         {
             if !allowed(case, &unsettled, fails_later).contains(&found) {
                 wrong.push(format!(

@@ -197,11 +197,9 @@ fn a_limit_is_inconclusive_only_while_it_could_differ_and_its_advice_decides_it(
         .has("try --until 170s");
     late.run("s.toml --brief --replay-budget 0 --until 170s", 1);
 
-    // Half a second of 40 s is 1.25%.
-    assert_eq!(
-        judged(&["39.5s broker kill 2,3"], &["min-delivered = '98%'"], ""),
-        "H"
-    );
+    // Half a second of 40 s is 1.25%, but the outage goes on.
+    let tolerant = ["min-delivered = '98%', to = '40s'", "min-delivered = '98%'"];
+    assert_eq!(judged(&["39.5s broker kill 2,3"], &tolerant, ""), "HF");
     assert_eq!(judged(&["10s broker kill 2,3"], &limit, ""), "F");
     assert_eq!(judged(&[], &limit, "--until 20s"), "?");
 }
@@ -224,7 +222,7 @@ fn a_stall_counts_with_its_length_and_a_dead_producer_for_ever() {
 #[test]
 fn unsent_records_do_not_change_the_time_of_a_request() {
     let narrow = "--set link.rtt=100ms --set load.1.rate=5000 --set buffer.memory=1048576 --set duration=10s";
-    let limit = ["metric = 'producer.shop.request-latency-avg', below = 5000"];
+    let limit = ["metric = 'producer.shop.request-latency-avg', below = 5000, to = '10s'"];
     let report = report(&shop(&[], &limit), narrow);
     assert!(report["totals"]["records_unsent"].as_u64() > Some(25_000));
     assert_eq!(verdicts(&report), "H");

@@ -212,7 +212,8 @@ fn a_no_list_can_forbid_skipped_records() {
 
 #[test]
 fn another_timeline_keeps_a_window_with_only_a_start_and_needs_one_expectation() {
-    const IMPATIENT: &str = "--set delivery.timeout.ms=3000 --set request.timeout.ms=2000";
+    const IMPATIENT: &str = "--set delivery.timeout.ms=3000 \
+                             --set producer.shop.config.request.timeout.ms=2000";
     let line = "dead-leader --on s.toml --brief --replay-budget 0 --set load.1.rate=20";
     let open = shop(&[], &["min-delivered = '100%', from = '2s'"]);
     open.run(line, 0);

@@ -68,7 +68,7 @@ fn pending_records_that_will_be_delivered_or_fit_the_bound_do_not_matter() {
     assert!(report["totals"]["records_under_way"].as_u64() > Some(0));
     // At most 35 s × 20 records/s = 700 records are pending.
     let limits = [
-        "metric = 'ledger.records-failed', below = 701",
+        "metric = 'ledger.records-failed', below = 701, to = '40s'",
         "metric = 'ledger.records-failed', at = '30s', equals = 0",
         "no = ['duplicate']",
     ];
@@ -171,10 +171,10 @@ fn refused_and_late_commands_are_named_in_every_result() {
     ] {
         let sandbox = shop(timeline, &["no = ['lost']"]);
         for (command, code) in [
-            ("run s.toml --headless", 0),
-            ("run s.toml --format json", 0),
-            ("run s.toml --format junit", 0),
-            ("shot s.toml --pane expectations", 0),
+            ("run s.toml --headless", 3),
+            ("run s.toml --format json", 3),
+            ("run s.toml --format junit", 3),
+            ("shot s.toml --pane expectations --size 200x40", 0),
             ("diff s.toml --b linger.ms=50 --headless", 1),
             ("sweep s.toml --vary linger.ms=5,50", 0),
         ] {

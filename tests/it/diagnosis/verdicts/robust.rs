@@ -30,6 +30,8 @@ const FAULTS: [&str; 10] = [
     "producer pause shop --for 2s",
     "kafka-topics.sh --alter --topic orders --partitions 5",
 ];
+/// Lag counts from the last commit, so with rare commits it also depends on their phase.
+const COMMITS: &str = "config.auto.commit.interval.ms = 200";
 /// The row and key of each figure in the summary.
 const FIGURES: [(&str, &str); 7] = [
     ("delivery", "delivered_share"),
@@ -61,7 +63,7 @@ impl Case {
             "scenario = {{ duration = '36s', seed = {seed} }}
              cluster = {{ brokers = 3, config.min.insync.replicas = 2 }}
              topic = [{{ name = 'orders', partitions = 3, replication-factor = 3 }}]
-             consumer = [{{ group = 'billing', topic = 'orders' }}]
+             consumer = [{{ group = 'billing', topic = 'orders', {COMMITS} }}]
              timeline = [{{ at = '{at_micros}us', do = '{fault}' }}]
              [[producer]]
              name = 'shop'

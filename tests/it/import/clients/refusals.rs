@@ -188,9 +188,8 @@ fn the_configuration_of_another_client_is_never_explained_as_javas() {
                 ""
             );
         }
-        // Such a scenario loaded in earlier releases, so it still does.
         let line = format!("run base.toml --until 1s --set producer.p.config-file={name}");
-        sandbox.run(&line, 0).has("NOT APPLIED").has(what);
+        sandbox.run(&line, 2).has(what);
     }
 }
 

@@ -265,7 +265,16 @@ impl Metric {
 
     /// Whether it describes the present, and not the run so far.
     pub(crate) fn is_gauge(self) -> bool {
-        !self.is_count() && self.recent().is_none()
+        !self.accumulates() && self.recent().is_none()
+    }
+
+    /// Whether it is a count, or the position or size of a log.
+    pub(crate) fn accumulates(self) -> bool {
+        let name = self.definition().name;
+        self.is_count()
+            || matches!(name, "Size" | "HighWatermark")
+            || name.ends_with("Offset")
+            || name.starts_with("kdrill-disk-used")
     }
 
     /// Whether it is the Java client's own measure of its waits for `buffer.memory`.

@@ -220,7 +220,7 @@ impl Run<'_> {
             let records = self.accounts.unreadable(view);
             (records > 0 && is_about(Peer::Group(view.index))).then(|| {
                 format!(
-                    "{} cannot read {} of partitions below min.insync.replicas, and its lag does \
+                    "`{}` cannot read {} of partitions below min.insync.replicas, and its lag does \
                      not count them",
                     names::shown(names::group(self.simulation.config(), view.index)),
                     count(records, "record")
@@ -247,7 +247,8 @@ impl Run<'_> {
             let subject = escaped(&backlog.subject.label(self.simulation.config()));
             is_about(client).then(|| {
                 format!(
-                    "the backlog of {subject} {state} at the end; lengthen the run with --until"
+                    "the backlog of {subject} {state} at the end; try a later --until, or end the \
+                     limit with `to`"
                 )
             })
         })

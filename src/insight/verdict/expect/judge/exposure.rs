@@ -9,7 +9,7 @@ use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::{ClientConfig, Config, Peer};
-use crate::sim::fact::{Disconnect, Fact, Stamped};
+use crate::sim::fact::{Disconnect, Fact, Node, Stamped};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -24,7 +24,8 @@ pub(super) struct Exposure {
     last: SimTime,
     /// The topic that has last changed a leader. One election changes many at once.
     election: Option<(SimTime, TopicIndex)>,
-    /// Brokers that have fallen silent since the last reading.
+    /// The connections that have broken since the last reading, and the brokers that fell silent.
+    broken: Vec<(SimTime, ProducerIndex, BrokerIndex)>,
     silenced: Vec<(SimTime, BrokerIndex)>,
     phases: Vec<Shift>,
 }
@@ -60,15 +61,14 @@ fn unpromised(client: &ClientConfig, disruption: Disruption) -> Vec<RecordOutcom
         Some(Acks::All) | None => false,
         Some(Acks::Leader) => disruption == Disruption::LeaderChange,
     };
-    let can_repeat = client.retries() > 0 && !client.is_idempotent();
+    // Without responses, a client never learns of a reason to send a batch again.
+    let retries = client.retries() > 0 && client.acks() != Some(Acks::None);
+    let can_repeat = retries && !client.is_idempotent();
     let can_overtake = can_repeat && client.max_in_flight() > 1;
 
     let all = [
         (RecordOutcome::AcknowledgedLoss, can_lose),
-        (
-            RecordOutcome::Duplicate,
-            can_repeat && client.acks() != Some(Acks::None),
-        ),
+        (RecordOutcome::Duplicate, can_repeat),
         (RecordOutcome::Reorder, can_overtake),
         (RecordOutcome::OutOfOrderRead, can_overtake),
     ];
@@ -99,9 +99,9 @@ impl Exposure {
             }
             Fact::Disconnected {
                 producer,
+                node: Node::Broker(broker),
                 why: Disconnect::Reset | Disconnect::RequestTimeout,
-                ..
-            } => self.note(at, Disruption::BrokenConnection, producer, config),
+            } => self.broken.push((at, producer, broker)),
             Fact::LeaderChanged {
                 partition,
                 leader: Some(_),
@@ -139,12 +139,20 @@ impl Exposure {
                 .first
                 .entry((outcome, producer))
                 .or_insert_with(|| (at, what));
-            self.last = at;
+            self.last = self.last.max(at);
         }
     }
 
-    /// A silent broker's last heartbeat stays known until its session ends.
-    pub(super) fn read_phases(&mut self, simulation: &Simulation) {
+    /// A silent broker keeps its partitions and its last heartbeat until its session ends.
+    pub(super) fn read(&mut self, simulation: &Simulation) {
+        let config = simulation.config();
+        for (at, producer, broker) in std::mem::take(&mut self.broken) {
+            let own = &config.producers[producer.index()];
+            let mut topics = own.loads.iter().map(|it| it.topic);
+            if !own.client.is_idempotent() && topics.any(|it| simulation.leads_in(broker, it)) {
+                self.note(at, Disruption::BrokenConnection, producer, config);
+            }
+        }
         for (from, broker) in std::mem::take(&mut self.silenced) {
             let by = simulation.until_heartbeat(broker, from);
             // A shift also moves the later faults.
@@ -202,7 +210,7 @@ impl Judge {
             _ => ("reorder", "enable.idempotence=true"),
         };
         Some(format!(
-            "{disruption}, as at {}, can {harm} records of {}, which lacks {setting}",
+            "{disruption}, as at {}, can {harm} records of `{}`, which lacks {setting}",
             super::wording::time(at),
             names::shown(names::service_of(run, producer)),
         ))

@@ -13,11 +13,11 @@ impl MetricState {
         self.tracks.iter().flat_map(|it| it.ids.iter().copied())
     }
 
-    /// Whether any longer run would raise its value, as it does a count of sent records.
+    /// Whether any longer run would raise its value, as it does an offset or a count of sent records.
     pub(in crate::insight::verdict::expect::judge) fn grows_with_time(&self) -> bool {
         let metric = self.tracks[0].ids[0];
         let counts_harm = !RecordOutcome::counted_by(metric.definition().name).is_empty();
-        let adds_up = self.reduce() == Reduce::Sum || metric.is_count() && !counts_harm;
+        let adds_up = self.reduce() == Reduce::Sum || metric.accumulates() && !counts_harm;
         adds_up && self.has_seen_any()
     }
 
