@@ -199,6 +199,8 @@ pub struct Rehearsal {
     late: u64,
     /// The causal chain of the first page that has one, for the debrief.
     chains: Vec<Chain>,
+    /// When the timeline's last fault strikes.
+    last_fault: Option<SimTime>,
     verdict: Verdict,
     /// Set once all goals have held for long enough.
     recovery: Option<Recovery>,
@@ -251,6 +253,7 @@ impl Rehearsal {
             taken: 0,
             late: 0,
             chains: Vec::new(),
+            last_fault: verdict::last_fault(playbook, config),
             verdict: Verdict::UnderWay,
             recovery: None,
             reminder: None,

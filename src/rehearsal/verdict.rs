@@ -5,10 +5,15 @@ use std::sync::Arc;
 use super::attempt::Attempt;
 use super::handover::{Handover, Harm, Standing, State, Survey};
 use super::log::{Entry, Kind};
+use super::playbook::Playbook;
 use super::{Loss, Mode, Rehearsal, Verdict};
 use crate::insight::Insight;
 use crate::sim::Simulation;
-use crate::sim::command::operation::Verb;
+use crate::sim::command::Command;
+use crate::sim::command::operation::meaning::Meaning;
+use crate::sim::command::operation::{Operation, Verb};
+use crate::sim::command::property::Property;
+use crate::sim::config::Config;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// After the recovery, an operator has this long to undo changes and to hand over faults.
@@ -56,6 +61,34 @@ fn reminder(handover: &Handover) -> Option<String> {
         .untidy()
         .map(|it| format!("{start} Still different: {it}."));
     changes.or_else(|| has_fault.then(|| start.to_owned()))
+}
+
+/// When the timeline's last fault before the deadline strikes. A repair is no fault, and neither is
+/// the repetition of a disturbance that leaves nothing behind, such as the reset of a connection.
+pub(super) fn last_fault(playbook: &Playbook, config: &Config) -> Option<SimTime> {
+    let is_fault = |at: SimTime, command: &Command| {
+        let effects = command.effects(config);
+        let assignments = &effects.assignments;
+        let leaves_nothing = !matches!(command, Command::Deferred(_))
+            && assignments.iter().all(|it| it.is_healthy(config, at));
+        let is_setting = assignments
+            .iter()
+            .any(|it| matches!(it.property, Property::Setting(..)));
+        let is_repeated = || {
+            let mut earlier = config.timeline.iter().filter(|it| it.0 < at);
+            earlier.any(|it| it.1.commands.contains(command))
+        };
+        let is_harmless = playbook.routine.contains(command)
+            || effects.only_clears()
+            || leaves_nothing && (is_setting || is_repeated());
+        !is_harmless
+    };
+    let strikes = |(at, operation): &&(SimTime, Operation)| {
+        playbook.deadline.is_none_or(|it| *at < it)
+            && operation.meanings(config).iter().any(Meaning::is_change)
+            && operation.commands.iter().any(|it| is_fault(*at, it))
+    };
+    config.timeline.iter().filter(strikes).map(|it| it.0).max()
 }
 
 impl Rehearsal {
@@ -132,7 +165,12 @@ impl Rehearsal {
             .and(changed.max(revised))
             .is_some_and(|it| self.has_relapsed_since(it));
         let is_unmet = self.goals.iter().any(|it| it.since().is_none());
-        recovery.is_undone = has_relapsed || (changed.or(revised).is_some() && is_unmet);
+        if is_unmet && changed.or(revised).is_none() {
+            // No change explains the lapse, so the service has yet to recover.
+            self.recovery = None;
+            return false;
+        }
+        recovery.is_undone = has_relapsed || is_unmet;
         self.recovery = Some(recovery);
         now < self.deadline()
             && (recovery.is_undone
@@ -140,6 +178,21 @@ impl Rehearsal {
                 || changed.is_some_and(|it| now < it + OBSERVATION)
                 || revised.is_some_and(|it| now < it + RELAPSE)
                 || now <= attempt.script_end)
+    }
+
+    /// Whether the operator has been called, and each later fault has had time to break a goal.
+    fn has_met_every_fault(&self) -> bool {
+        let Some(called) = self.called_at() else {
+            return false;
+        };
+        if let Some(twist) = &self.playbook.twist {
+            return twist.until <= self.now;
+        }
+
+        let holds = self.playbook.victory.iter().map(|it| it.check.hold);
+        let observation = holds.fold(OBSERVATION, SimSpan::max);
+        self.last_fault
+            .is_none_or(|it| it <= called || (it + observation).min(self.deadline()) <= self.now)
     }
 
     /// Updates the verdict at a sample. `entries` are the commands since the last one.
@@ -158,11 +211,9 @@ impl Rehearsal {
         {
             return;
         }
-        let can_be_won =
-            self.called_at().is_some() && playbook.twist.as_ref().is_none_or(|it| it.until <= now);
         let reached = self
             .all_reached(now)
-            .filter(|_| can_be_won)
+            .filter(|_| self.has_met_every_fault())
             .map(|since| Recovery::new(since, now));
         self.recovery = self.recovery.or(reached);
         let is_tidying = self.follow_recovery(entries, attempt, simulation, insight);
