@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use crate::kafka::config::MASK;
 use crate::os::input::{self, FileKind};
 use crate::secrets::{Secrets, Syntax, TooMany};
+use crate::text::pattern::pattern;
 use crate::text::strings::{escaped, nearest};
 
 pub(crate) use code::is_assignment;
@@ -74,6 +75,11 @@ impl Entry {
 }
 
 impl Command {
+    /// Whether it has the comment `# kdrill: intended`, which accepts what it weakens or limits.
+    pub(crate) fn is_intended(&self) -> bool {
+        pattern!(r"(?m)\s#\s*kdrill:\s*intended(?-u:\b)").is_match(&self.input)
+    }
+
     /// Whether a typed line is this command, apart from paths, quotes, addresses and placeholders.
     pub(crate) fn is_like(&self, typed: &str) -> bool {
         const ANY: &str = "\0";

@@ -102,7 +102,7 @@ pub(crate) struct Watch {
 }
 
 /// What the result of an input does not show, such as the assumptions that it needed.
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Caveats {
     /// A condition that kdrill could not test, or a host whose name is an unset variable.
     pub(crate) untested: Option<Problem>,
@@ -110,14 +110,24 @@ pub(crate) struct Caveats {
     pub(crate) unknown_host: Option<String>,
     /// Its first failure, also where that is shown only as part of the output.
     pub(crate) failure: Option<Problem>,
+    /// The first failure that does not count, because its error went to `/dev/null`.
+    pub(crate) discarded: Option<Problem>,
     /// Whether it tests a status to which [`GUARD_WARNING`] applies.
     pub(crate) has_blind_guard: bool,
-    /// Whether `exit` or `set -e` would have ended a script.
-    pub(crate) has_exited: bool,
+    pub(crate) halt: Option<Halt>,
     /// The commands that were refused with the status 0, if nothing else has failed.
     pub(crate) refused: Vec<String>,
     /// The commands of the same tool that succeeded.
     pub(crate) accepted: Vec<String>,
+}
+
+/// Why an input has ended early.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Halt {
+    /// `exit` or `set -e` would have ended a script.
+    Exit,
+    /// It has run the most commands that one input may.
+    Limit,
 }
 
 /// The options of `set` that change the control flow.

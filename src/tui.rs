@@ -28,4 +28,4 @@ pub(crate) use frontend::launch::Launch;
 pub use frontend::launch::Start;
 pub(crate) use frontend::launch::{Exit, Outcome};
 pub use run::{Patience, Run};
-pub(crate) use state::checklist::Checklist;
+pub(crate) use state::checklist::{Attempt, Checklist};

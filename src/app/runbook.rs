@@ -8,11 +8,14 @@ mod play;
 mod render;
 mod report;
 mod run;
+mod status;
 mod stepping;
+mod unproven;
 mod verdict;
 mod waiting;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use clap::{Args, ValueEnum};
 
@@ -35,6 +38,8 @@ pub(crate) use stepping::Maintenance;
 
 /// Time added to the run for the runbook's own waits, in addition to the pauses.
 const WAITS: SimSpan = SimSpan::from_seconds(1_800);
+/// The same for a runbook that outlasts that run.
+const WAITS_MAX: SimSpan = SimSpan::from_seconds(24 * 3_600);
 /// The maximum number of warnings about lines that look like commands outside a code block.
 const WARNINGS_MAX: usize = 100;
 
@@ -44,7 +49,7 @@ const WARNINGS_MAX: usize = 100;
     after_help = "Exit codes: 0 the incident was resolved, no line failed and the runbook did no \
     harm, 1 it was not resolved, a line failed or is outdated, or the runbook did harm, 2 invalid \
     usage, runbook or scenario, 3 the result is open, as when a line that could change something \
-    was not played, 4 the report could not be written."
+    was not played or its effect is not simulated, 4 the report could not be written."
 )]
 pub(crate) struct RunbookArgs {
     /// The runbook, or - for standard input.
@@ -64,8 +69,8 @@ pub(crate) struct RunbookArgs {
     /// Allow only real actions, with their delays, or every command.
     #[arg(long, value_name = "MODE", value_enum, default_value = "operator")]
     mode: Mode,
-    /// Also fail for unsupported lines and for warnings, such as a risk that is left or records
-    /// that failed or were never sent.
+    /// Also fail for unsupported lines and for warnings, such as moved keys or a planned stop
+    /// of a producer.
     #[arg(long)]
     strict: bool,
     /// Override the random seed, which also varies the incident.
@@ -197,7 +202,7 @@ impl RunbookArgs {
         let inputs = scenario.files().iter().chain([&self.file, &self.scenario]);
         let destination = open_output(self.output.as_deref(), inputs)?;
         let supervision = supervise(&scenario.name, Some(termination_flag()));
-        let report = play::play(runbook, &stage, self)?;
+        let report = play::play(&runbook, &stage, self)?;
         drop(supervision);
         // The files that commands read are known only now.
         protect_inputs(self.output.as_deref(), [])?;
@@ -258,6 +263,24 @@ impl Stage {
             scenario,
             overrides,
             duration,
+        })
+    }
+
+    /// The same stage with room for the longest runbook. An incident keeps its deadline.
+    fn prolonged(&self) -> Result<Self, String> {
+        let end = self.scenario.config.duration;
+        let overrides = Overrides {
+            until: Some((self.duration + WAITS_MAX).max(end).min(DURATION_MAX)),
+            ..self.overrides.clone()
+        };
+        let scenario = self.scenario.reopen(&overrides);
+        let mut scenario = scenario.map_err(|it| rendered(&it))?;
+        let playbook = Arc::make_mut(&mut scenario.playbook);
+        playbook.deadline.get_or_insert(SimTime::ZERO + end);
+        Ok(Self {
+            scenario,
+            overrides,
+            duration: self.duration,
         })
     }
 

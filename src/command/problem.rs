@@ -3,6 +3,8 @@
 use std::fmt;
 use std::ops::Range;
 
+use crate::kafka::settings::CleanupPolicy;
+use crate::sim::ids::TopicIndex;
 use crate::text::strings::escaped;
 
 /// An error in a command line.
@@ -27,6 +29,8 @@ pub(crate) enum Missing {
     Host,
     /// A topic, group, client or broker that the scenario does not have.
     Name,
+    /// A way to give this topic this cleanup policy during a run.
+    Policy(TopicIndex, CleanupPolicy),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -31,6 +31,7 @@ impl Session {
     ) -> Result<Self, Interrupted> {
         let mut session = Self::for_maintenance(scenario, begins, Memory::Snapshots);
         session.set_mode(mode);
+        session.test_runbook();
         session.reveal();
         session.run_to("preparing the cluster", begins)?;
         Ok(session)

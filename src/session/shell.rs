@@ -127,8 +127,9 @@ impl Session {
         &self.shell.caveats
     }
 
-    /// Clears those caveats before an input that may not reach the shell.
+    /// Clears those caveats and any `set -e` before a typed input, which may not reach the shell.
     pub(crate) fn forget_last_input(&mut self) {
+        self.begin_block();
         self.shell.caveats = Caveats::default();
     }
 
@@ -136,6 +137,7 @@ impl Session {
     pub(crate) fn inherit_from(&mut self, other: &Self) {
         self.shell.folders.clone_from(&other.shell.folders);
         self.shell.secrets = other.shell.secrets.clone();
+        self.shell.is_runbook = other.shell.is_runbook;
     }
 
     /// The credentials that the run has seen, with the current names of the cluster.

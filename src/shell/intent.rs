@@ -46,6 +46,11 @@ const CHANGE_ACTIONS: &str = "--alter --execute --create --delete --add --remove
 const FILTERS: &str = "awk sed sort uniq wc cut tr column egrep yq more echo printf date sleep for \
     cd pwd true open xdg-open man rg fgrep nl tac paste comm base64 basename dirname export \
     test [ [[";
+/// Programs that cannot touch Kafka, whatever their arguments are.
+const UNRELATED: &str = "psql pg_dump pg_isready mysql mysqldump sqlite3 mongosh redis-cli cqlsh \
+    mail mailx sendmail logger wall notify-send amtool promtool jira pbcopy xclip";
+/// Stands for the address of a chat, paging or annotation service.
+const NOTIFIER: &str = "NOTIFIER";
 /// Words before a command.
 const PREFIXES: &str = "sudo watch time timeout do done if then else fi while until";
 
@@ -77,9 +82,25 @@ pub(super) fn is_inspection(words: &[impl AsRef<str>]) -> bool {
     !has(CHANGE_ACTIONS) && !commits && words.iter().take(programs).any(reads)
 }
 
-/// Whether every command of a whole input is meant only to read.
+/// Whether a command cannot touch Kafka: it formats JSON, or talks to a database or to people.
+fn is_unrelated(words: &[&str]) -> bool {
+    match words {
+        ["python" | "python3", "-m", "json.tool", ..] => true,
+        ["curl", arguments @ ..] => arguments.contains(&NOTIFIER),
+        _ => words
+            .first()
+            .is_some_and(|it| is_in(base_name(it), UNRELATED)),
+    }
+}
+
+/// Whether no command of a whole input is meant to change anything about Kafka.
 pub(crate) fn only_reads(input: &str) -> bool {
     let joined = input.replace("\\\n", " ");
+    let notifier = pattern!(
+        r#"(?xi) ["']? (?: https?:// [^\s"']* (?: slack\.com | pagerduty\.com | opsgenie\.com
+            | /api/v[12]/silence | /api/annotations ) [^\s"']* | \$ \{? SLACK_ \w* \}? ) ["']?"#
+    );
+    let joined = notifier.replace_all(&joined, NOTIFIER);
     // Quoted text is an argument, unless another shell runs it.
     let is_nested =
         pattern!(r"\b(ssh|sh|bash|watch)\s|\$\(|`").is_match(&joined.replace(".sh ", " "));
@@ -98,20 +119,20 @@ pub(crate) fn only_reads(input: &str) -> bool {
         return true;
     }
 
-    // A file that it writes may be the input of a change.
-    !code.contains('>')
-        && code
-            .split(['|', ';', '&', '\n', '(', ')', '`'])
-            .all(|command| {
-                let is_prefix = |word: &&str| {
-                    is_in(word, PREFIXES)
-                        || word.starts_with(|c: char| c == '-' || c.is_ascii_digit())
-                };
-                let words: Vec<_> = command.split_whitespace().skip_while(is_prefix).collect();
-                let is_post = words.contains(&"curl") && words.contains(&"-d");
-                words
-                    .first()
-                    .is_none_or(|it| is_in(it, FILTERS) && !words.contains(&"-i"))
-                    || (is_inspection(&words) && !is_post)
-            })
+    let mut commands = code.split(['|', ';', '&', '\n', '(', ')', '`']);
+    commands.all(|command| {
+        let is_prefix = |word: &&str| {
+            is_in(word, PREFIXES)
+                || word.starts_with(|c: char| c == '-' || c.is_ascii_digit())
+                || pattern!(r"^[A-Z_]+=\S*$").is_match(word)
+        };
+        let words: Vec<_> = command.split_whitespace().skip_while(is_prefix).collect();
+        let is_post = words.contains(&"curl") && words.contains(&"-d");
+        let is_filter = words
+            .first()
+            .is_none_or(|it| is_in(it, FILTERS) && !words.contains(&"-i"));
+        // A file that it writes may be the input of a change.
+        is_unrelated(&words)
+            || !command.contains('>') && (is_filter || is_inspection(&words) && !is_post)
+    })
 }

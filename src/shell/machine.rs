@@ -6,7 +6,7 @@ mod status;
 
 use std::ops::Range;
 
-use super::{Backend, State, Switches, TEXT_BYTES_MAX, Watch, expand, work};
+use super::{Backend, Halt, State, Switches, TEXT_BYTES_MAX, Watch, expand, work};
 use crate::command::{Kind, Missing, Problem, Reply};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
@@ -128,6 +128,8 @@ pub(super) struct Machine<'a> {
     failures: Vec<Failure>,
     /// The line that the cluster has just rejected, until its failure is recorded.
     rejected: Option<String>,
+    /// The enclosing commands whose standard error goes to `/dev/null`.
+    silencers: usize,
     steps: usize,
 }
 
@@ -154,6 +156,7 @@ impl<'a> Machine<'a> {
             is_confirmation: false,
             failures: Vec::new(),
             rejected: None,
+            silencers: 0,
             steps: 0,
         }
     }
@@ -243,6 +246,7 @@ impl<'a> Machine<'a> {
         work::spend(self.state.secrets.take_cost(), 1)?;
         self.steps += 1;
         if self.steps > STEPS_MAX {
+            self.state.caveats.halt = Some(Halt::Limit);
             return Err(format!("stopped after {STEPS_MAX} commands").into());
         }
         // A command may copy the variables, or search the input for its span.

@@ -37,6 +37,21 @@ fn merges_errors(redirect: &IoRedirect) -> bool {
     }
 }
 
+/// Whether standard error ends up in `/dev/null`.
+fn discards_errors(redirects: &[&IoRedirect]) -> bool {
+    const NULL: &str = "/dev/null";
+    let mut drops_output = false;
+    redirects.iter().any(|redirect| match redirect {
+        IoRedirect::File(None | Some(1), Kind::Write | Kind::Clobber | Kind::Append, target) => {
+            drops_output = target.to_string() == NULL;
+            false
+        }
+        IoRedirect::File(Some(2), _, Target::Filename(word))
+        | IoRedirect::OutputAndError(word, _) => word.value == NULL,
+        _ => drops_output && merges_errors(redirect),
+    })
+}
+
 /// What a command's standard output is redirected to.
 enum Sink {
     File { path: String, appends: bool },
@@ -57,6 +72,9 @@ impl Machine<'_> {
         let outer = stdin.map(|text| self.stdin.replace(text));
         let merges = redirects.iter().any(|it| merges_errors(it));
         let body = |machine: &mut Self| {
+            if discards_errors(redirects) {
+                return machine.silenced(body);
+            }
             let status = body(machine);
             if let Err(Stop::Failed(problem)) = &status
                 && merges

@@ -12,5 +12,6 @@ mod operator_mode;
 mod own_cluster;
 mod rehearse;
 mod runbook;
+mod soundness;
 mod verdicts;
 mod verify;

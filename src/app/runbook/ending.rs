@@ -1,18 +1,16 @@
 //! Continues a runbook's run past its last line, and completes its report.
 
-use super::finding::{Finding, Severity};
 use super::report::{Incident, Played, Report, Status};
 use super::run::{JUDGING, SETTLING};
 use super::waiting::{self, Waiting};
-use super::{Stage, harm};
+use super::{Stage, harm, unproven};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
-use crate::rehearsal::handover::{Handover, NEW_PARTITIONS_ADVICE};
+use crate::rehearsal::handover::Handover;
 use crate::rehearsal::{Rehearsal, Verdict};
 use crate::runbook::Runbook;
 use crate::session::Session;
 use crate::session::until::Stride;
-use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
 
 /// After the last command, a resolved incident has this long to meet its goals again.
@@ -34,7 +32,7 @@ pub(super) fn complete(
         waits.try_for_each(|it| session.wait_until(it))?;
     }
 
-    let races = racing_groups(&session);
+    let races = unproven::racing_groups(&session);
     for wait in [&waiting::NEW_PARTITIONS, &waiting::BACKLOGS] {
         let latest = session.now() + wait.limit;
         session.advance_until(JUDGING, latest, Stride::Every(SETTLING), &wait.until)?;
@@ -47,13 +45,10 @@ pub(super) fn complete(
     interrupt::check()?;
     report.incident = is_incident.then(|| judge(&session, &report.lines, &handover));
     review(&mut session, &mut report.lines, &handover);
-    let races = races
-        .into_iter()
-        .filter(|it| !handover.explained_losses.contains(it));
-    let races: Vec<_> = races.map(|it| of_race(it, &session)).collect();
+    let doubts = unproven::findings(&session, &report.lines, &handover, &races);
     let mode = format!("{:?}", session.mode()).to_lowercase();
     let (effects, mut findings) = harm::effects(session, stage, &report.lines, &handover)?;
-    findings.extend(races);
+    findings.extend(doubts);
 
     let mut report = Report {
         format: 1,
@@ -68,22 +63,6 @@ pub(super) fn complete(
     };
     report.decide(findings);
     Ok(report)
-}
-
-/// The groups that skip records unless they happen to find the partitions that the runbook has
-/// added before a producer does.
-fn racing_groups(session: &Session) -> Vec<Peer> {
-    if !session.command_log().has_added_partitions() {
-        return Vec::new();
-    }
-    let groups = waiting::unaware_groups(session).filter(|&(_, skips)| skips);
-    groups.map(|(group, _)| Peer::Group(group)).collect()
-}
-
-fn of_race(group: Peer, session: &Session) -> Finding {
-    let name = session.names().peer_name(group);
-    let text = format!("group {name} skips records if a producer finds the new partitions first");
-    Finding::effect(Severity::Warning, text).advising(NEW_PARTITIONS_ADVICE)
 }
 
 /// Waits for the verdict. Commands after a victory must leave its goals met.
@@ -125,6 +104,7 @@ fn review(session: &mut Session, lines: &mut [Played], handover: &Handover) {
         let texts = [&mut line.command, &mut line.output].into_iter();
         for text in texts
             .chain(&mut line.message)
+            .chain(&mut line.discarded)
             .chain(&mut line.section)
             .chain(&mut line.flags)
         {

@@ -85,6 +85,18 @@ impl Finding {
         }
     }
 
+    /// A note if its line says that it is intended, and otherwise advice on how to say so.
+    pub(super) fn unless_intended(mut self, is_intended: bool) -> Self {
+        if is_intended {
+            self.text.push_str(", as intended");
+            self.severity = Severity::Note;
+            self.advice = None;
+            return self;
+        }
+        let advice = self.advice.take().map(|it| it + " ").unwrap_or_default();
+        self.advising(advice + "If that is the purpose, end the line with `# kdrill: intended`.")
+    }
+
     /// Its text, with its line.
     pub(super) fn clause(&self) -> String {
         match self.line {

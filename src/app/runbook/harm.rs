@@ -1,14 +1,13 @@
 //! Ends the run of a runbook, and finds the harm that is the runbook's own: what does not happen
 //! when nobody responds, with the reference solution, or without the incident.
 
-use std::cell::OnceCell;
+use std::cell::{LazyCell, OnceCell};
 
 use super::Stage;
 use super::finding::{Finding, Severity};
 use super::report::{Checked, Effects, Played};
-use super::run::{Damage, JUDGING, Run, SETTLING, Trouble, owner};
+use super::run::{Damage, JUDGING, Run, SETTLING, Trouble, damages, owner};
 use crate::app::{refuse, rendered};
-use crate::compact::SortedSet;
 use crate::insight::verdict::expect::expectation::{Check, Expectation};
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::os::{Exit, interrupt};
@@ -17,7 +16,6 @@ use crate::rehearsal::script::ScriptLine;
 use crate::report::summary::{Mark, SummaryTable};
 use crate::scenario::{Overrides, Scenario};
 use crate::session::{Memory, Session};
-use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -33,8 +31,11 @@ const CAUSE_FACTOR: u64 = 2;
 struct Comparison<'a> {
     run: Run,
     scenario: Scenario,
-    /// The lines that have changed something, each with the run without it.
+    /// The lines that have changed something, each with the run without it, apart from `intended`.
     suspects: Vec<(&'a Played, OnceCell<Option<Run>>)>,
+    /// Those that say that their effect is intended, and the run without them all.
+    intended: Vec<&'a Played>,
+    unintended: OnceCell<Option<Run>>,
     handover: &'a Handover,
     idle: OnceCell<Option<Run>>,
     solved: OnceCell<Option<Run>>,
@@ -44,23 +45,6 @@ struct Comparison<'a> {
 /// Whether a count is clearly above the one that happens `anyway`.
 const fn exceeds(records: u64, anyway: u64) -> bool {
     anyway + anyway / MARGIN_PARTS < records
-}
-
-/// A clause for each setting of the runbook whose effect the simulation lacks.
-fn unsimulated(session: &Session) -> Vec<String> {
-    let mut keys = SortedSet::<&str>::new();
-    let commands = session.journal().iter();
-    for command in commands.flat_map(|it| &it.operation.commands) {
-        if let Command::StoreQuota(_, key, Some(_)) = command {
-            keys.extend([&key[..]]);
-        }
-        let own = command.unsimulated_keys(session.simulation().config());
-        keys.extend(own.into_iter().map(String::as_str));
-    }
-
-    keys.into_iter()
-        .map(|key| format!("the effect of `{key}` is not simulated"))
-        .collect()
 }
 
 /// Whether an expectation is a user's limit, and no description of what the fault does.
@@ -88,13 +72,15 @@ fn contained(session: &Session, handover: &Handover) -> Vec<String> {
 
 /// The runbook's run after it has had time to settle, and the scenario that ends with it.
 fn finished(played: Session, stage: &Stage) -> Result<(Run, Scenario), Exit> {
-    let end = (played.now() + SETTLING).min(played.end());
+    let settled = (played.now() + SETTLING).min(played.end());
+    let end = settled.max(SimTime::ZERO + stage.duration);
     if !stage.scenario.expectations.iter().any(is_limit) {
+        // Without goals, only the whole scenario shows what the runbook had to prevent.
+        let end = played.maintenance().map_or(settled, |_| end);
         return Ok((Run::of(played, end)?, stage.scenario.clone()));
     }
 
     // Expectations are judged only in a run that reaches its own end.
-    let end = end.max(SimTime::ZERO + stage.duration);
     let overrides = Overrides {
         until: Some(end.since(SimTime::ZERO)),
         ..stage.overrides.clone()
@@ -109,6 +95,8 @@ impl Comparison<'_> {
         let mut session = Session::open(scenario.clone(), Memory::ForwardsOnly);
         session.set_mode(self.run.session.mode());
         if !lines.is_empty() {
+            // As for a user's script, a win then waits for the last line.
+            session.expect_failed_inspections();
             session.play_lines(lines).ok()?;
         }
         Run::of(session, self.run.session.now()).ok()
@@ -145,10 +133,37 @@ impl Comparison<'_> {
             || self.healthy().is_some_and(happens)
     }
 
+    /// Whether something no longer `happens` without the lines that say that they are intended.
+    fn is_intended(&self, happens: impl Fn(&Run) -> bool) -> bool {
+        let session = &self.run.session;
+        let entries = self.intended.iter().flat_map(|it| it.actions.clone());
+        let play = || Run::of(session.rerun_without(entries), session.now()).ok();
+        !self.intended.is_empty()
+            && self
+                .unintended
+                .get_or_init(play)
+                .as_ref()
+                .is_some_and(|it| !happens(it))
+    }
+
+    /// [`Self::blame`] for records that are held up or fail, which a line can say is intended.
+    /// `remains` tells whether any of it happens in another run.
+    fn blame_unless_intended(
+        &self,
+        finding: Finding,
+        remains: impl Fn(&Run) -> bool,
+        happens: impl Fn(&Run) -> bool,
+    ) -> Finding {
+        if self.is_intended(remains) {
+            return finding.unless_intended(true);
+        }
+        self.blame(finding, happens).unless_intended(false)
+    }
+
     /// The latest line without which something no longer `happens`. The runbook as a whole is
     /// known to cause it, so a single suspect needs no replay.
     fn culprit(&self, happens: impl Fn(&Run) -> bool) -> Option<&Played> {
-        if let [(only, _)] = self.suspects[..] {
+        if let ([(only, _)], []) = (&self.suspects[..], &self.intended[..]) {
             return Some(only);
         }
 
@@ -216,51 +231,92 @@ impl Comparison<'_> {
     /// The troubles and counts that the runbook has caused.
     fn findings(&self) -> Vec<Finding> {
         let contained = contained(&self.run.session, self.handover);
+        let has_row = |standing| self.handover.commands(standing).next().is_some();
         let mut findings = Vec::new();
         let mut failing = Vec::new();
 
-        let has_moved_keys = self.handover.commands(Standing::MovedKeys).next().is_some();
         for (key @ (name, trouble), text) in &self.run.troubles {
             let happens = |it: &Run| it.troubles.contains_key(key);
-            let finding = match trouble {
-                Trouble::MovedKeys if has_moved_keys => continue,
-                Trouble::MovedKeys => Finding::effect(Severity::Warning, text),
-                _ => Finding::effect(Severity::Failure, text),
-            };
-            if !contained.contains(name) && !self.happens_anyway(happens) {
-                findings.push(self.blame(finding, happens));
-                failing.extend((*trouble == Trouble::Failing).then_some(name));
+            let is_judged = *trouble == Trouble::MovedKeys && has_row(Standing::MovedKeys);
+            if is_judged || contained.contains(name) || self.happens_anyway(happens) {
+                continue;
             }
+
+            let failure = Finding::effect(Severity::Failure, text);
+            let finding = match trouble {
+                Trouble::MovedKeys => self.blame(Finding::effect(Severity::Warning, text), happens),
+                Trouble::Stopped | Trouble::FillingDisk => self.blame(failure, happens),
+                Trouble::Failing | Trouble::Behind => {
+                    self.blame_unless_intended(failure, happens, happens)
+                }
+            };
+            if *trouble == Trouble::Failing && finding.severity == Severity::Failure {
+                failing.push(name);
+            }
+            findings.push(finding);
         }
 
         for (key @ (name, damage), &records) in &self.run.damages {
-            let (severity, is_judged) = match damage {
-                Damage::Lost | Damage::Skipped => {
-                    (Severity::Failure, self.is_explained(name, *damage))
-                }
-                Damage::Failed => (Severity::Warning, failing.contains(&name)),
-                Damage::NeverSent => (Severity::Warning, false),
+            let is_judged = match damage {
+                Damage::Lost | Damage::Skipped => self.is_explained(name, *damage),
+                Damage::Failed => failing.contains(&name),
+                Damage::NeverSent => false,
+                Damage::Abandoned => !has_row(Standing::DiscardedRecords),
             };
-            let is_as_bad = |other: &Run| {
-                other
-                    .damages
-                    .get(key)
-                    .is_some_and(|&it| !exceeds(records, it))
+            if !is_judged && !contained.contains(name) {
+                findings.extend(self.of_count(key, records));
+            }
+        }
+        findings
+    }
+
+    /// The finding about a count, if the runbook has caused it.
+    fn of_count(&self, key: &(String, Damage), records: u64) -> Option<Finding> {
+        let count = |run: &Run| *run.damages.get(key).unwrap_or(&0);
+        let idle = || self.idle().map_or(0, count);
+        // The solution may be faster than the runbook, so a count that it causes has no limit.
+        if self.happens_anyway(|it| !exceeds(records, count(it)))
+            || self.solved().is_some_and(|it| exceeds(count(it), idle()))
+        {
+            return None;
+        }
+
+        let (name, damage) = key;
+        let finding = Finding::effect(Severity::Failure, damage.text(name, records));
+        let happens = |it: &Run| records < CAUSE_FACTOR * count(it);
+        Some(match damage {
+            Damage::Lost | Damage::Skipped | Damage::Abandoned => self.blame(finding, happens),
+            Damage::Failed | Damage::NeverSent => {
+                self.blame_unless_intended(finding, |it| exceeds(count(it), idle()), happens)
+            }
+        })
+    }
+
+    /// The records that fail or stay unsent without the runbook, and that it does not save. Those
+    /// from before it `begins` do not count.
+    fn unprevented(&self, begins: SimTime) -> Vec<Finding> {
+        let before = LazyCell::new(|| {
+            let mut session = Session::open(self.scenario.clone(), Memory::ForwardsOnly);
+            let _interrupted = session.run_to(JUDGING, begins);
+            damages(&session)
+        });
+        let mut findings = Vec::new();
+        for (key @ (name, damage), &records) in &self.run.damages {
+            let is_undelivered = matches!(damage, Damage::Failed | Damage::NeverSent);
+            let idle = is_undelivered.then(|| self.idle()).flatten();
+            let Some(&anyway) = idle.and_then(|it| it.damages.get(key)) else {
+                continue;
             };
-            // The solution may be faster than the runbook, so its counts are no limit.
-            let is_accepted = || self.solved().is_some_and(|it| it.damages.contains_key(key));
-            if !is_judged
-                && !contained.contains(name)
-                && !self.happens_anyway(is_as_bad)
-                && !is_accepted()
-            {
-                let finding = Finding::effect(severity, damage.text(name, records));
-                let happens = |it: &Run| {
-                    it.damages
-                        .get(key)
-                        .is_some_and(|&it| records < CAUSE_FACTOR * it)
-                };
-                findings.push(self.blame(finding, happens));
+
+            let before = *before.get(key).unwrap_or(&0);
+            let [own, anyway] = [records, anyway].map(|it| it.saturating_sub(before));
+            let is_unchanged = exceeds(records, before) && !exceeds(anyway, own);
+            if is_unchanged || self.run.is_rising(key) {
+                let text = damage.text(name, records) + ", which the runbook does not prevent";
+                findings.push(Finding::effect(Severity::Failure, text).advising(
+                    "That happens without the runbook too, so the scenario is an incident. To test \
+                     maintenance, use a healthy scenario.",
+                ));
             }
         }
         findings
@@ -316,7 +372,8 @@ impl Comparison<'_> {
 fn of_expectation(checked: &Checked) -> Finding {
     let Checked { name, observed, .. } = checked;
     let (severity, verb) = match checked.outcome {
-        Outcome::Failed => (Severity::Failure, "fails"),
+        Outcome::Failed if checked.is_caused_by_runbook => (Severity::Failure, "fails"),
+        Outcome::Failed => (Severity::Open, "fails with and without the runbook"),
         _ => (Severity::Open, "is inconclusive"),
     };
     Finding::effect(severity, format!("the expectation \"{name}\" {verb}"))
@@ -330,11 +387,11 @@ pub(super) fn effects(
     lines: &[Played],
     handover: &Handover,
 ) -> Result<(Effects, Vec<Finding>), Exit> {
-    let mut notes = played
+    let notes = played
         .survey()
         .map(|it| it.open_risks())
         .unwrap_or_default();
-    notes.extend(unsimulated(&played));
+    let maintenance = played.maintenance();
 
     let (run, scenario) = finished(played, stage)?;
     let entries = run.session.command_log().entries();
@@ -345,27 +402,35 @@ pub(super) fn effects(
             .iter()
             .any(|it| !it.scheduled.is_empty())
     };
-    let suspects = lines
+    let (intended, suspects): (Vec<_>, Vec<_>) = lines
         .iter()
         .filter(has_change)
-        .map(|it| (it, OnceCell::new()))
-        .collect();
+        .partition(|it| it.is_intended);
     let comparison = Comparison {
         run,
         scenario,
-        suspects,
+        suspects: suspects
+            .into_iter()
+            .map(|it| (it, OnceCell::new()))
+            .collect(),
+        intended,
+        unintended: OnceCell::new(),
         handover,
         idle: OnceCell::new(),
         solved: OnceCell::new(),
         healthy: OnceCell::new(),
     };
     let expectations = comparison.expectations();
-    let broken = expectations.iter().filter(|it| it.is_caused_by_runbook);
+    // An incident breaks expectations before anyone can respond.
+    let broken = expectations.iter().filter(|it| {
+        it.is_caused_by_runbook || maintenance.is_some() && it.outcome == Outcome::Failed
+    });
     let mut findings: Vec<_> = broken.map(of_expectation).collect();
     findings.extend(comparison.findings());
 
     let mut summary = comparison.run.summary();
-    if comparison.scenario.playbook.victory.is_empty() {
+    if let Some(begins) = maintenance {
+        findings.extend(comparison.unprevented(begins));
         let problems = comparison.attribute(&mut summary, stage.duration);
         let is_explained =
             !findings.is_empty() || handover.loss().is_some() || handover.withheld > 0;

@@ -1,24 +1,26 @@
 //! The player of `kdrill runbook`: runs a runbook's commands in order, and gives each its status.
 
 use super::report::{Played, Report, Status};
+use super::run::SETTLING;
 use super::waiting::{self, Waiting};
-use super::{RunbookArgs, Stage, ending};
+use super::{RunbookArgs, Stage, ending, status};
 use crate::app::refuse;
-use crate::command::{self, Missing, Problem, Resembles};
+use crate::command::{Missing, Problem};
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
-
-use crate::runbook::{Command, Entry, Kind, Runbook, is_assignment, with_placeholders};
+use crate::rehearsal::Verdict;
+use crate::runbook::{Kind, Runbook, is_assignment};
 use crate::secrets::TooMany;
-
 use crate::session::{Memory, Session};
-use crate::shell::intent::only_reads;
+use crate::shell::Halt;
 use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::text::pattern::pattern;
+use crate::tui::Attempt;
 
 /// Time between the commands of one step, unless the pause is shorter.
 pub(super) const TYPING: SimSpan = SimSpan::from_seconds(2);
+/// The time that a run needs after planned maintenance, to show what that has done.
+const AFTERMATH: SimSpan = SimSpan::from_seconds(600);
 /// Bytes of one command's output that the report keeps.
 const OUTPUT_MAX: usize = 16 << 10;
 
@@ -39,11 +41,28 @@ struct Player {
     is_on_own_cluster: bool,
 }
 
-pub(super) fn play(
+/// Plays the runbook, and again in a longer run if it outlasts that of `stage`.
+pub(super) fn play(runbook: &Runbook, stage: &Stage, args: &RunbookArgs) -> Result<Report, Exit> {
+    let (report, session) = play_lines(runbook.clone(), stage, args)?;
+    let aftermath = session.maintenance().map_or(SETTLING, |_| AFTERMATH);
+    let has_begun = report.start_seconds < session.end().as_seconds();
+    let is_lost = matches!(session.verdict(), Verdict::Lost { .. });
+    if !has_begun || is_lost || session.now() + aftermath <= session.end() {
+        return ending::complete(report, runbook, session, stage);
+    }
+
+    drop(session);
+    let stage = stage.prolonged().map_err(refuse)?;
+    let (report, session) = play_lines(runbook.clone(), &stage, args)?;
+    ending::complete(report, runbook, session, &stage)
+}
+
+/// The beginning and the lines of a report, and the run after the last line.
+fn play_lines(
     mut runbook: Runbook,
     stage: &Stage,
     args: &RunbookArgs,
-) -> Result<Report, Exit> {
+) -> Result<(Report, Session), Exit> {
     let scenario = stage.scenario.clone();
     let is_judged = !scenario.playbook.victory.is_empty();
     let delay = stage.start(args.at);
@@ -87,7 +106,7 @@ pub(super) fn play(
         lines,
         ..Report::default()
     };
-    ending::complete(report, &runbook, player.session, stage)
+    Ok((report, player.session))
 }
 
 /// The host of the first broker that has a fault of its own.
@@ -143,6 +162,8 @@ impl Player {
         let mut section = None;
         let mut step = None;
         let mut block = Block::default();
+        // No line runs after one that has not finished.
+        let mut is_stuck = false;
         for entry in &runbook.entries {
             if matches!(entry.kind, Kind::Heading(_)) {
                 section = Some(&entry.text);
@@ -150,7 +171,7 @@ impl Player {
             let Some(command) = entry.command() else {
                 continue;
             };
-            let mut line = unplayed(entry, command, section);
+            let mut line = status::unplayed(entry, command, section);
             if block.step != command.step {
                 self.session.begin_block();
                 block = Block {
@@ -164,7 +185,7 @@ impl Player {
                 line.flags.clear();
             }
 
-            if line.status == Status::NotReached {
+            if line.status == Status::NotReached && !is_stuck {
                 if !is_assignment(&command.input) {
                     let is_same_step = step.replace(command.step) == Some(command.step);
                     if is_same_step {
@@ -175,35 +196,15 @@ impl Player {
                     }
                 }
                 if !self.session.is_over() {
-                    self.play_one(&command.input, &mut line, &lines);
-                    let caveats = self.session.input_caveats();
-                    block.exit = caveats.has_exited.then_some(line.line);
-                    follow_retries(&mut lines, &caveats.accepted, line.line);
+                    self.play_one(&command.input, &mut line, &mut lines);
+                    let has_exited = self.session.input_caveats().halt == Some(Halt::Exit);
+                    block.exit = has_exited.then_some(line.line);
+                    is_stuck = line.status == Status::NotReached;
                     self.watch(&mut line)?;
                     interrupt::check()?;
                 }
             }
-            if line.status == Status::NeedsValue
-                && line.at_seconds.is_none()
-                && let Some(message) = unsupported(&self.session, command)
-            {
-                line.status = Status::Unsupported;
-                line.message = Some(message);
-                line.flags.clear();
-            }
-            if line.status == Status::Unsupported
-                && line.depends_on.is_none()
-                && is_about_zookeeper(&command.input)
-            {
-                line.status = Status::Outdated;
-                let instead = if command.input.contains("--zookeeper") {
-                    "use --bootstrap-server"
-                } else {
-                    "see kafka-metadata-quorum.sh"
-                };
-                line.message = Some(format!("Kafka no longer uses ZooKeeper; {instead}"));
-                line.flags.clear();
-            }
+            status::refine(&mut line, command, &self.session);
             lines.push(line);
         }
         Ok(lines)
@@ -212,157 +213,41 @@ impl Player {
     /// The option that supplies what a line lacks.
     fn flag(&self, problem: &Problem) -> Option<String> {
         match problem.missing.as_ref()? {
-            Missing::Value(name) => Some(variable_flag(name)),
+            Missing::Value(name) => Some(status::variable_flag(name)),
             Missing::Host => Some("--set shell.host=HOST".to_owned()),
             Missing::Name => {
                 (!self.is_on_own_cluster).then(|| "--on YOUR-SCENARIO.toml".to_owned())
             }
+            Missing::Policy(..) => None,
         }
     }
 
-    fn play_one(&mut self, input: &str, line: &mut Played, earlier: &[Played]) {
-        line.at_seconds = Some(self.session.now().as_seconds());
-        let before = self.session.command_log().entries().len();
-        (line.status, line.message) = match self.run(input) {
-            Ok(output) => {
-                line.output = shortened(output);
-                let status = self.session.exit_status();
-                let caveats = self.session.input_caveats();
-                line.flags
-                    .extend(caveats.untested.as_ref().and_then(|it| self.flag(it)));
-                let status = (status != 0).then(|| format!("exit status {status}"));
-                let notes = status.into_iter().chain(caveats.unknown_host.clone());
-                let note = notes.reduce(|first, second| format!("{first}\n{second}"));
-                caveats
-                    .untested
-                    .as_ref()
-                    .map_or((Status::Worked, note), explained)
-            }
+    fn play_one(&mut self, input: &str, line: &mut Played, earlier: &mut [Played]) {
+        let at = self.session.now();
+        let logged = self.session.command_log().entries().len();
+        let (output, error) = match self.run(input) {
+            Ok(output) => (output, None),
             Err(problem) => {
                 let output = self.session.partial_output().unwrap_or_default();
-                line.output = shortened(output.to_owned());
-                line.flags.extend(self.flag(&problem));
-                line.depends_on = prerequisite(&problem, input, earlier);
-                match line.depends_on {
-                    Some(number) => {
-                        let reason =
-                            format!("it may depend on line {number}, which was not played");
-                        (Status::Unsupported, Some(format!("{reason}: {problem}")))
-                    }
-                    None => explained(&problem),
-                }
+                (output.to_owned(), Some(problem))
             }
         };
-        line.actions = before..self.session.command_log().entries().len();
-        let caveats = self.session.input_caveats();
-        line.has_blind_guard = caveats.has_blind_guard;
-        line.refused.clone_from(&caveats.refused);
-    }
-}
+        let attempt = Attempt::of(&self.session, at, logged, error);
+        status::record(line, input, &attempt, earlier, &self.session);
 
-/// Clears the failure of each earlier line whose refused commands have now all been `accepted`.
-pub(super) fn follow_retries(earlier: &mut [Played], accepted: &[String], retry: usize) {
-    for line in earlier.iter_mut().filter(|it| !it.refused.is_empty()) {
-        line.refused.retain(|it| !accepted.contains(it));
-        if line.refused.is_empty() {
-            line.status = Status::Worked;
-            line.message = Some(format!(
-                "it was refused, but line {retry} repeats it with success"
-            ));
-            line.depends_on = None;
+        let problem = attempt.error.as_ref().or(attempt.caveats.untested.as_ref());
+        line.flags.extend(problem.and_then(|it| self.flag(it)));
+        line.output = shortened(output);
+        if let (Status::Worked, code @ 1..) = (line.status, self.session.exit_status()) {
+            let notes = [format!("exit status {code}")].into_iter();
+            line.message = Some(
+                notes
+                    .chain(line.message.take())
+                    .collect::<Vec<_>>()
+                    .join("\n"),
+            );
         }
     }
-}
-
-fn is_about_zookeeper(input: &str) -> bool {
-    pattern!(r"(?im)^[^#]*\b(zookeeper|zk(cli|server)?)\d*\b").is_match(input)
-}
-
-fn variable_flag(name: &str) -> String {
-    let name = name.replace(|c: char| !c.is_alphanumeric() && c != '_', "-");
-    format!("--var {name}=VALUE")
-}
-
-pub(super) fn unplayed(entry: &Entry, command: &Command, section: Option<&String>) -> Played {
-    let flags = command.missing.iter().map(|it| variable_flag(it));
-    let flags: Vec<_> = flags.filter(|_| command.skip.is_none()).collect();
-    let (status, message) = match (command.skip, flags.join(" ")) {
-        (Some(why), _) => (Status::Skipped, why.to_owned()),
-        (None, flags) if flags.is_empty() => (Status::NotReached, "the run was over".to_owned()),
-        (None, flags) => (Status::NeedsValue, format!("add {flags}")),
-    };
-    Played {
-        line: entry.line,
-        section: section.cloned(),
-        command: entry.text.clone(),
-        status,
-        at_seconds: None,
-        message: Some(message),
-        flags,
-        output: String::new(),
-        is_needless_disruption: false,
-        mistake: None,
-        only_reads: is_assignment(&command.input)
-            || only_reads(&with_placeholders(&command.input, "x")),
-        depends_on: None,
-        has_blind_guard: false,
-        refused: Vec::new(),
-        actions: 0..0,
-    }
-}
-
-/// Why a command is unsupported whatever its placeholders stand for. It is tried on copies of the
-/// run with the names of a broker, a producer and a group.
-fn unsupported(session: &Session, command: &Command) -> Option<String> {
-    let names = session.names();
-    let broker = names.brokers().next()?;
-    let problem_with = |value: &str| {
-        let problem = session
-            .clone()
-            .command(&with_placeholders(&command.input, value))
-            .err()?;
-        Some(explained(&problem))
-    };
-    let problem = problem_with(&format!("placeholder-{broker}"))?;
-    let other = format!("replacement-{broker}");
-    let mut clients = names.producers().take(1).chain(names.groups().take(1));
-    let is_general = problem_with(&other).as_ref() == Some(&problem)
-        && clients.all(|it| problem_with(it).as_ref() == Some(&problem));
-    let (status, message) = problem;
-    message.filter(|_| status == Status::Unsupported && is_general)
-}
-
-/// The latest unplayed line that might have prevented a failure: any, if the cluster's state is
-/// the cause, or else one that mentions the name that was refused.
-fn prerequisite(problem: &Problem, input: &str, earlier: &[Played]) -> Option<usize> {
-    let name = input.get(problem.range.clone()).unwrap_or_default();
-    let name = name.rsplit('=').next()?.trim_matches(['"', '\'']);
-    let is_name = name.starts_with(char::is_alphabetic);
-    let is_gap = |c: char| c.is_whitespace() || "=,;\"'".contains(c);
-    let might_prevent = |line: &&Played| match problem.kind {
-        command::Kind::Rejected => true,
-        command::Kind::Failed => is_name && line.command.split(is_gap).any(|word| word == name),
-        _ => false,
-    };
-    let is_unplayed = |line: &&Played| line.may_hide_change() && line.depends_on.is_none();
-    let mut unplayed = earlier.iter().filter(is_unplayed);
-    Some(unplayed.rfind(might_prevent)?.line)
-}
-
-pub(super) fn explained(problem: &Problem) -> (Status, Option<String>) {
-    use command::Kind::{Failed, NeedsValue, Outdated, Rejected, UnknownCommand, Unsupported};
-    let status = match problem.kind {
-        Failed | Rejected | UnknownCommand(Resembles::KafkaTool) => Status::Failed,
-        NeedsValue => Status::NeedsValue,
-        Outdated => Status::Outdated,
-        Unsupported | UnknownCommand(_) => Status::Unsupported,
-    };
-    let text = match problem.kind {
-        // The list of all commands is no help here.
-        UnknownCommand(Resembles::Nothing) => problem.message.clone(),
-        _ => problem.description(),
-    };
-    (status, Some(text))
 }
 
 fn shortened(mut output: String) -> String {

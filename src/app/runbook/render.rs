@@ -226,7 +226,7 @@ fn harm(report: &Report) -> String {
         (Outcome::Held, _) if remarks.is_empty() => "none".to_owned(),
         (Outcome::Held, _) => format!("none that fails this test, but {}", remarks.join("; ")),
         (Outcome::Failed, _) => found,
-        (_, None) => "undecided, because an expectation is inconclusive".to_owned(),
+        (_, None) => format!("undecided, because {found}"),
         (_, Some(line)) if found.is_empty() => format!(
             "none so far, but line {line} was not played, and might do some. \
              To leave a line out, end it with `# kdrill: skip`"

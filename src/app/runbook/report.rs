@@ -90,6 +90,15 @@ pub(super) struct Played {
     /// Whether it is meant to change nothing.
     #[serde(skip)]
     pub(super) only_reads: bool,
+    /// Whether it ends with `# kdrill: intended`.
+    #[serde(skip)]
+    pub(super) is_intended: bool,
+    /// For a change of a cleanup policy, which is not played: a clause on what it would delete.
+    #[serde(skip)]
+    pub(super) deletion: Option<String>,
+    /// The error of a command that sends it to `/dev/null`.
+    #[serde(skip)]
+    pub(super) discarded: Option<String>,
     /// For a refused command: an earlier line that was not played, and may be the cause.
     pub(super) depends_on: Option<usize>,
     /// Whether it tests the status of a tool that exits with 0 after a refusal.
@@ -139,10 +148,15 @@ impl Played {
         matches!(self.status, Status::Unsupported | Status::NeedsValue)
     }
 
-    /// Whether it was not played, and might have changed something.
+    /// Whether it was not played, and might have changed something that is unknown.
     pub(super) const fn may_hide_change(&self) -> bool {
-        self.is_unplayed() && !self.only_reads
+        self.is_unplayed() && !self.only_reads && self.deletion.is_none()
     }
+}
+
+/// The line that has given the command with this log index.
+pub(super) fn line_with(lines: &[Played], entry: usize) -> Option<&Played> {
+    lines.iter().find(|it| it.actions.contains(&entry))
 }
 
 impl Report {

@@ -3,7 +3,8 @@
 
 use crate::compact::SortedMap;
 use crate::insight::diagnosis::warning::Subject;
-use crate::insight::measurement::accounts::{simulated, thresholds};
+use crate::insight::measurement::accounts::simulated;
+use crate::insight::measurement::accounts::thresholds::{Traffic, is_remarkable};
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
@@ -29,6 +30,8 @@ pub(super) enum Damage {
     Failed,
     /// Apart from the times at which the operator had stopped the producer.
     NeverSent,
+    /// In the buffer of a producer that has exited.
+    Abandoned,
 }
 
 /// What is wrong with a service, group or broker at the end of a run.
@@ -42,7 +45,7 @@ pub(super) enum Trouble {
 }
 
 /// The counts above zero, by the name of who has them.
-type Damages = SortedMap<(String, Damage), u64>;
+pub(super) type Damages = SortedMap<(String, Damage), u64>;
 /// A clause for each trouble, by the name of who has it.
 type Troubles = SortedMap<(String, Trouble), String>;
 
@@ -50,6 +53,8 @@ pub(super) struct Run {
     pub(super) session: Session,
     pub(super) damages: Damages,
     pub(super) troubles: Troubles,
+    /// The counts shortly before the end.
+    earlier: Damages,
 }
 
 impl Damage {
@@ -60,6 +65,7 @@ impl Damage {
             Self::Skipped => format!("group `{name}` skipped {text}"),
             Self::Failed => format!("`{name}` had {text} failed or refused"),
             Self::NeverSent => format!("`{name}` was held up, and never sent {text}"),
+            Self::Abandoned => format!("`{name}` exited with {text} in its buffer"),
         }
     }
 }
@@ -85,7 +91,14 @@ impl Run {
             session,
             damages,
             troubles,
+            earlier,
         })
+    }
+
+    /// Whether a count still rises at the end.
+    pub(super) fn is_rising(&self, key: &(String, Damage)) -> bool {
+        let [earlier, last] = [&self.earlier, &self.damages].map(|it| *it.get(key).unwrap_or(&0));
+        is_remarkable(last.saturating_sub(earlier), earlier)
     }
 
     pub(super) fn summary(&self) -> SummaryTable {
@@ -98,7 +111,7 @@ fn applications(simulation: &Simulation) -> impl Iterator<Item = ProducerIndex> 
     simulated(simulation).filter(|&it| simulation.config().tool_producers().all(|tool| tool != it))
 }
 
-fn damages(session: &Session) -> Damages {
+pub(super) fn damages(session: &Session) -> Damages {
     let accounts = session.accounts();
     let mut damages = Damages::new();
     let mut add = |host, damage, records| {
@@ -117,8 +130,19 @@ fn damages(session: &Session) -> Damages {
 
         add(host, Damage::Lost, account.lost);
         add(host, Damage::Failed, account.failed + account.dropped);
-        if thresholds::is_remarkable(never_sent, account.sent) {
-            add(host, Damage::NeverSent, never_sent);
+
+        // An ordinary restart of a broker or a producer costs a moment of traffic.
+        let traffic = Traffic {
+            records: account.sent + account.never_sent,
+            duration: session.now().since(SimTime::ZERO),
+        };
+        for (damage, records) in [
+            (Damage::NeverSent, never_sent),
+            (Damage::Abandoned, account.abandoned),
+        ] {
+            if !traffic.is_minor(records, SimSpan::ZERO) {
+                add(host, damage, records);
+            }
         }
     }
     for group in session.insight().groups() {

@@ -4,8 +4,9 @@ use std::ops::Range;
 use std::path::PathBuf;
 
 use super::report::{Played, Report, Status};
-use super::{Stage, ending, play, render};
+use super::{Stage, ending, render, status};
 use crate::app::{refuse, unwritten};
+use crate::command::Kind;
 use crate::os::Exit;
 use crate::os::output::Destination;
 use crate::os::progress::{supervise, termination_flag};
@@ -13,7 +14,7 @@ use crate::rehearsal::Mode;
 use crate::scenario::{self, Overrides, Source};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::tui::Checklist;
+use crate::tui::{Attempt, Checklist};
 
 /// The time that a team has for its steps, beyond the runbook's own waits.
 const STEPPING: SimSpan = SimSpan::from_seconds(5_400);
@@ -94,18 +95,17 @@ fn lines(checklist: &Checklist, session: &Session) -> Vec<Played> {
     let commands = entries.filter_map(|(index, it)| Some((index, it, it.command()?)));
     let mut lines = Vec::new();
     for (index, entry, command) in commands {
-        let mut line = play::unplayed(entry, command, None);
-        line.flags.clear();
+        let mut line = status::unplayed(entry, command, None);
+        let lacks_value = |attempt: &Attempt| {
+            let error = attempt.error.as_ref();
+            !command.missing.is_empty() && error.is_some_and(|it| it.kind == Kind::NeedsValue)
+        };
         match checklist.attempts.get(&index) {
             // A change after a rewind has dropped it.
             Some(attempt) if !is_logged(attempt.at, attempt.actions.clone()) => {}
+            Some(attempt) if lacks_value(attempt) && checklist.has_failed(index) => {}
             Some(attempt) if attempt.error.is_none() || checklist.has_failed(index) => {
-                let outcome = attempt.error.as_ref().map(play::explained);
-                (line.status, line.message) = outcome.unwrap_or((Status::Worked, None));
-                line.actions = attempt.actions.clone();
-                line.has_blind_guard = attempt.has_blind_guard;
-                line.refused.clone_from(&attempt.refused);
-                play::follow_retries(&mut lines, &attempt.accepted, line.line);
+                status::record(&mut line, &command.input, attempt, &mut lines, session);
             }
             _ if checklist.is_done(index) => {
                 line.status = Status::Skipped;
@@ -113,6 +113,8 @@ fn lines(checklist: &Checklist, session: &Session) -> Vec<Played> {
             }
             _ => {}
         }
+        status::refine(&mut line, command, session);
+        line.flags.clear();
         lines.push(line);
     }
     lines

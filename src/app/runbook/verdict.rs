@@ -1,7 +1,7 @@
 //! Collects a runbook's findings from its lines, its handover and its incident, for the verdict.
 
 use super::finding::{Finding, Severity, Verdict};
-use super::report::{Played, Report, Status};
+use super::report::{Played, Report, Status, line_with};
 use crate::compact::{Sort, push_new};
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::rehearsal::handover::{Row, Standing};
@@ -26,7 +26,7 @@ impl Report {
             let mut failures = measured
                 .iter()
                 .filter(|it| it.severity == Severity::Failure);
-            part.standing.is_needless()
+            (part.standing.is_needless() || part.standing == Standing::DiscardedRecords)
                 && failures.any(|it| it.line.is_some() && it.line == self.line_of(part))
         };
         let parts = self.handover.parts().iter().filter(|it| !is_measured(it));
@@ -81,8 +81,14 @@ impl Report {
 
     fn finding_of(&self, part: &Row) -> Option<Finding> {
         let own = || self.lines.iter().filter(|it| it.has_any(&part.entries));
+        let may_be_restored = || {
+            let mut unplayed = self.lines.iter().filter(|it| it.may_hide_change());
+            unplayed.any(|later| own().all(|it| it.line < later.line))
+        };
         let severity = match part.standing {
-            Standing::LostRecords => Severity::Failure,
+            Standing::LostRecords | Standing::Forbidden => Severity::Failure,
+            _ if part.needs_intent() && part.is_lasting && may_be_restored() => Severity::Open,
+            _ if part.needs_intent() => Severity::Failure,
             Standing::Outage if self.is_strict || own().any(|it| !self.follows_unplayed(it)) => {
                 Severity::Failure
             }
@@ -99,21 +105,32 @@ impl Report {
             Standing::Disruption | Standing::Unrelated if self.incident.is_some() => {
                 Some("which the incident does not require")
             }
+            Standing::WeakerForATime if part.needs_intent() => {
+                Some("and a real cluster deletes its older records meanwhile")
+            }
             standing => standing.risk(),
         };
         let text = risk.map_or_else(|| part.text(), |risk| format!("{}, {risk}", part.text()));
-        Some(Finding {
+        let finding = Finding {
             other_lines: own().map(|it| it.line).collect(),
             advice: part.advice.map(str::to_owned),
             undo: part.single_undo(),
             ..Finding::effect(severity, text).at(self.line_of(part))
+        };
+        let can_be_intended = match part.standing {
+            Standing::Forbidden => false,
+            Standing::NoSpareReplica | Standing::WeakerForATime => true,
+            standing => standing.is_weaker() || part.needs_intent(),
+        };
+        Some(if can_be_intended {
+            finding.unless_intended(own().any(|it| it.is_intended))
+        } else {
+            finding
         })
     }
 
     fn line_of(&self, part: &Row) -> Option<usize> {
-        let first = part.entries.first()?;
-        let line = self.lines.iter().find(|it| it.actions.contains(first));
-        line.map(|it| it.line)
+        Some(line_with(&self.lines, *part.entries.first()?)?.line)
     }
 
     fn has_worse_part(&self, part: &Row) -> bool {
@@ -171,10 +188,13 @@ impl Report {
             findings.push(Finding::new(Severity::Open, text).advising(advice));
         }
         if let Some(lines) = lines(|it| it.status == Status::NotReached && !it.only_reads) {
-            findings.push(Finding::new(
-                Severity::Open,
-                format!("the run ended before {lines}"),
-            ));
+            let mut begun = self.lines.iter().filter(|it| it.at_seconds.is_some());
+            let unfinished = begun.find(|it| it.status == Status::NotReached);
+            findings.push(Finding {
+                advice: unfinished
+                    .and_then(|it| Some(format!("Line {}: {}.", it.line, it.message.as_ref()?))),
+                ..Finding::new(Severity::Open, format!("the run ended before {lines}"))
+            });
         }
         let unsupported = || {
             self.lines
@@ -190,7 +210,8 @@ impl Report {
                 )
             });
         }
-        if self.lines.iter().all(|it| it.status != Status::Worked) {
+        let is_judged = |it: &Played| it.status == Status::Worked || it.deletion.is_some();
+        if !self.lines.iter().any(is_judged) {
             findings.push(Finding {
                 advice: self.missing_flags().map(|it| it + "."),
                 ..Finding::new(Severity::Open, "no line was played")
@@ -215,15 +236,20 @@ impl Report {
     }
 }
 
-/// The findings about a line that has failed, or whose guard cannot work.
+/// An error's first line, as a clause.
+fn gist(error: &str) -> &str {
+    let first = error.lines().next().unwrap_or_default();
+    first
+        .trim_start_matches("Error: ")
+        .trim_end_matches(['.', ':'])
+}
+
+/// The findings about a line that has failed or deletes records, or whose guard cannot work.
 fn of_line(line: &Played) -> impl Iterator<Item = Finding> {
     let has_failed = matches!(line.status, Status::Failed | Status::Outdated);
     let failure = has_failed.then(|| {
         let mut message = line.message.as_deref().unwrap_or_default().lines();
-        let error = message.next().unwrap_or_default();
-        let error = error
-            .trim_start_matches("Error: ")
-            .trim_end_matches(['.', ':']);
+        let error = gist(message.next().unwrap_or_default());
         let text = match line.status {
             Status::Outdated => format!("a command is outdated: {error}"),
             _ => format!("a command fails: {error}"),
@@ -236,8 +262,18 @@ fn of_line(line: &Played) -> impl Iterator<Item = Finding> {
     let guard = line
         .has_blind_guard
         .then(|| Finding::new(Severity::Note, GUARD_WARNING));
-    failure
+    let discarded = line.discarded.as_ref().map(|error| {
+        let text = format!(
+            "a command fails, and its error is discarded: {}",
+            gist(error)
+        );
+        Finding::new(Severity::Note, text)
+    });
+    let deletion = line.deletion.as_ref();
+    let deletion =
+        deletion.map(|it| Finding::effect(Severity::Failure, it).unless_intended(line.is_intended));
+    [failure, deletion, discarded, guard]
         .into_iter()
-        .chain(guard)
+        .flatten()
         .map(|it| it.at(Some(line.line)))
 }

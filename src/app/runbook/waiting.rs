@@ -72,6 +72,12 @@ const REPLICAS: Wait = Wait {
     limit: SimSpan::from_seconds(120),
 };
 
+/// Until the reassignments of planned maintenance have finished.
+const MOVES: Wait = Wait {
+    until: |session| session.simulation().moving_partitions().is_empty(),
+    limit: SimSpan::from_seconds(1_200),
+};
+
 /// Until no record is late, or Kafka's default `delivery.timeout.ms` has failed it.
 const RECORDS: Wait = Wait {
     until: |session| {
@@ -109,12 +115,13 @@ pub(super) const BACKLOGS: Wait = Wait {
 };
 
 /// After the last command of a runbook without an incident to resolve.
-pub(super) const AFTER_MAINTENANCE: [Wait; 4] = [
+pub(super) const AFTER_MAINTENANCE: [Wait; 5] = [
     ALL_ACTIONS,
     Wait {
         until: |_| false,
         limit: SETTLING,
     },
+    MOVES,
     REPLICAS,
     RECORDS,
 ];

@@ -16,7 +16,7 @@ use crate::sim::ids::TopicIndex;
 use super::common::flag;
 use crate::command::names::Names;
 use crate::command::parse::{Parsed, Resolver};
-use crate::command::problem::Problem;
+use crate::command::problem::{Missing, Problem};
 
 /// The prefix that `ConfigCommand` puts before an exception's message.
 pub(crate) const ERROR: &str = "Error while executing config command: ";
@@ -216,22 +216,22 @@ impl Resolver<'_> {
         topic: TopicIndex,
         changes: Vec<(String, Option<String>)>,
     ) -> Result<Command, Problem> {
+        let defaults = TopicSettings::defaults();
+        let altered = topic::altered(KafkaVersion::DEFAULT, &defaults, &defaults, &changes);
+        let settings = altered.map_err(|problems| {
+            let refused = &problems[0];
+            let message = format!("{ERROR}{}: {}", refused.error.name(), refused.text);
+            let problem = Problem::new(message, 0..self.place.end);
+            refused.hint.iter().fold(problem, Problem::hint)
+        })?;
+
         if let Some(key) = topic::fixed_key(&changes) {
             let message = format!("{key} cannot change during a run in this version");
             return Err(Problem::unsupported(message, self.place.of(key))
-                .hint("set it in the scenario's [[topic]] table"));
+                .hint("set it in the scenario's [[topic]] table")
+                .lacking(Missing::Policy(topic, settings.cleanup_policy)));
         }
-        let defaults = TopicSettings::defaults();
-        let refused = topic::altered(KafkaVersion::DEFAULT, &defaults, &defaults, &changes);
-        match refused.err().as_ref().and_then(|problems| problems.first()) {
-            None => Ok(Command::SetTopic { topic, changes }),
-            Some(refused) => {
-                let name = refused.error.name();
-                let message = format!("{ERROR}{name}: {}", refused.text);
-                let problem = Problem::new(message, 0..self.place.end);
-                Err(refused.hint.iter().fold(problem, Problem::hint))
-            }
-        }
+        Ok(Command::SetTopic { topic, changes })
     }
 }
 

@@ -21,6 +21,14 @@ pub(super) enum Scoring {
     Final,
 }
 
+/// How a part counts in a runbook.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Gravity {
+    OfStanding,
+    /// It fails the runbook, unless its line says that it is intended.
+    NeedsIntent,
+}
+
 /// The differences that one command or fault has made.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Row {
@@ -44,6 +52,8 @@ pub(crate) struct Row {
     /// Whether the difference is still there.
     #[serde(skip)]
     pub(crate) is_lasting: bool,
+    #[serde(skip)]
+    gravity: Gravity,
     /// Whether no faster recovery can excuse it: it leaves something stopped, holds back a healthy
     /// producer, or hits several brokers or services at once.
     #[serde(skip)]
@@ -69,8 +79,19 @@ impl Row {
             advice: standing.advice(),
             subject,
             is_lasting: false,
+            gravity: Gravity::OfStanding,
             is_certain: false,
             cost: String::new(),
+        }
+    }
+
+    pub(crate) fn needs_intent(&self) -> bool {
+        self.gravity == Gravity::NeedsIntent
+    }
+
+    pub(super) const fn require_intent_if(&mut self, is_grave: bool) {
+        if is_grave {
+            self.gravity = Gravity::NeedsIntent;
         }
     }
 

@@ -7,7 +7,7 @@ use super::harm::{Harm, Risk};
 use super::row::Scoring;
 use super::rule::Rule;
 use super::wording::Form;
-use super::{Handover, Row, Standing, Survey, code, wording};
+use super::{Handover, Row, Standing, Survey, code, safety, wording};
 use crate::compact::push_new;
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
@@ -195,6 +195,9 @@ impl Builder<'_> {
             };
             let row = self.add(Some(harm.entry), standing, part, harm.text(config));
             row.is_lasting |= !matches!(harm.risk, Risk::Repeated(_));
+            row.require_intent_if(
+                matches!(harm.risk, Risk::Expired(_)) && survey.playbook().is_maintenance(),
+            );
             if let Risk::Skipped(group) | Risk::SkippedAtStart(group) = harm.risk {
                 row.undo.extend(wording::rewind(group, survey.simulation));
             }
@@ -220,7 +223,9 @@ impl Builder<'_> {
                 return;
             } else if survey.is_different(property) && survey.writer(property) == Some(index) {
                 let standing = self.rule.judge(property, now, command, entry);
-                self.add_difference(Some(index), standing, property);
+                let needs_intent = self.rule.needs_intent(standing, property, now);
+                self.add_difference(Some(index), standing, property)
+                    .require_intent_if(needs_intent);
                 is_judged = true;
             } else if survey.is_healthy(property, after) {
                 // It repairs a fault, or undoes an earlier command.
@@ -236,11 +241,12 @@ impl Builder<'_> {
                         survey.healthy.get(property),
                         survey.config(),
                     );
-                    self.add(
-                        Some(index),
-                        Standing::WeakerForATime,
-                        property.part(),
-                        format!("until it was restored, {text}"),
+                    let text = format!("until it was restored, {text}");
+                    let row =
+                        self.add(Some(index), Standing::WeakerForATime, property.part(), text);
+                    // Restoring a retention brings back nothing that a real broker has deleted.
+                    row.require_intent_if(
+                        matches!(property, Property::Setting(_, key) if safety::is_cleanup(key)),
                     );
                 }
                 // A harmless setting that has been undone or replaced is free.
@@ -334,21 +340,11 @@ impl Builder<'_> {
     fn add_test_records(&mut self, index: usize, tool: &ToolProducer) {
         let survey = self.survey;
         let (topic, name) = &tool.topic;
-        let is_tool = |it: &Peer| {
-            survey
-                .config()
-                .tool_producers()
-                .any(|tool| *it == Peer::Producer(tool))
-        };
-        let is_used = !Property::Partitions(*topic)
-            .hosts(survey.simulation)
-            .iter()
-            .all(is_tool);
         let is_called_for = survey.entries[index]
             .meanings
             .iter()
             .any(|it| survey.playbook().calls_for(it));
-        if is_used
+        if survey.is_in_use(*topic)
             && !is_called_for
             && survey.insight.ledger().of(tool.index).acknowledged_present > 0
         {
@@ -543,12 +539,17 @@ impl Builder<'_> {
             self.add(last_move, Standing::Remark, PropertyOwner::Cluster, text)
                 .is_lasting = true;
         }
+        let is_own_move = last_move.is_some_and(|it| {
+            let mut meanings = survey.entries[it].meanings.iter();
+            !meanings.any(|it| survey.playbook().calls_for(it))
+        });
         for property in survey
             .differences()
             .filter(|it| matches!(it, Property::Setting(_, key) if key.contains(THROTTLED)))
         {
             if survey.writer(property).is_none() {
-                self.add_difference(last_move, Standing::Throttle, property);
+                self.add_difference(last_move, Standing::Throttle, property)
+                    .require_intent_if(is_own_move);
             }
         }
         // An alert from before the recovery only lags behind, or repeats another row.

@@ -162,6 +162,33 @@ impl<'a> Rule<'a> {
         }
     }
 
+    /// Whether a difference of this standing, left behind, fails a runbook that does not intend it.
+    pub(super) fn needs_intent(
+        &self,
+        standing: Standing,
+        property: &Property,
+        value: &Value,
+    ) -> bool {
+        let survey = self.survey;
+        match (standing, property) {
+            // The simulated `--generate` ignores racks, which is no fault of the runbook.
+            (Standing::WeakerDurability, Property::Replicas(_)) => {
+                let mut entries = survey.entries.iter();
+                safety::compare(property, value, &survey.healthy) == Some(Ordering::Less)
+                    || !entries.any(|it| it.has_verb(Verb::GenerateReassignment))
+            }
+            // What a client needs that the scenario lacks is unknown.
+            (Standing::WiderAccess, Property::Acl(acl)) => {
+                safety::widens_access(acl, value) || !property.hosts(survey.simulation).is_empty()
+            }
+            (Standing::NoSpareReplica, _) => {
+                let mut partitions = self.without_spare_replica(property.part());
+                partitions.any(|it| survey.is_in_use(it.topic))
+            }
+            _ => standing.is_weaker() || standing == Standing::Throttle,
+        }
+    }
+
     /// Whether an ACL allows something that no client of its principal does.
     fn is_unused_grant(&self, acl: &Acl) -> bool {
         let config = self.survey.config();
@@ -232,16 +259,16 @@ impl<'a> Rule<'a> {
             Property::Partitions(_) => *survey.healthy.get(property) == Value::Unset,
             _ => false,
         };
-        let needs_all = |partition: &PartitionView| {
-            let owners = [
-                PropertyOwner::Cluster,
-                PropertyOwner::Topic(partition.topic),
-            ];
-            owners.contains(&property.part()) && partition.replicas.len() <= partition.min_isr
-        };
-        applies
-            && survey.config().brokers.len() > 1
-            && survey.insight.partitions().iter().any(needs_all)
+        let mut partitions = self.without_spare_replica(property.part());
+        applies && survey.config().brokers.len() > 1 && partitions.next().is_some()
+    }
+
+    /// The partitions of a topic, or of the cluster, that need all their replicas.
+    fn without_spare_replica(&self, part: PropertyOwner) -> impl Iterator<Item = &PartitionView> {
+        self.survey.insight.partitions().iter().filter(move |it| {
+            [PropertyOwner::Cluster, PropertyOwner::Topic(it.topic)].contains(&part)
+                && it.replicas.len() <= it.min_isr
+        })
     }
 
     /// Whether it throttles replication for a reassignment, or for any purpose in maintenance.

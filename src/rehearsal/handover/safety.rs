@@ -16,7 +16,8 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
         (_, Value::Brokers(now), Value::Brokers(before)) => {
             Some(now.len().cmp(&before.len())).filter(|it| it.is_ne())
         }
-        // A default of the brokers is compared with the least protected topic.
+        // A default of the brokers is compared with what topics inherit, or else with the least
+        // protected topic.
         (
             Property::Setting(PropertyOwner::Cluster | PropertyOwner::Host(Peer::Broker(_)), key),
             _,
@@ -26,7 +27,11 @@ pub(super) fn compare(property: &Property, value: &Value, healthy: &State) -> Op
             let topics = healthy.properties(healthy).filter(
                 |it| matches!(it, Property::Setting(PropertyOwner::Topic(_), own) if own == key),
             );
-            let before = topics.filter_map(|it| rank(key, healthy.get(it))).min();
+            let (inherited, own): (Vec<_>, Vec<_>) =
+                topics.partition(|it| *healthy.own(it) == Value::Unset);
+            let rank_of = |it: &Property| rank(key, healthy.get(it));
+            let before = inherited.into_iter().filter_map(rank_of).max();
+            let before = before.or(own.into_iter().filter_map(rank_of).min());
             let now = rank(key, value)?;
             Some(before.map_or(
                 if now == 0 {
@@ -104,6 +109,7 @@ fn rank(key: &str, value: &Value) -> Option<u64> {
         "acks"
         | "retention.ms"
         | "retention.bytes"
+        | "delete.retention.ms"
         | "retries"
         | "delivery.timeout.ms"
         | "min.insync.replicas" => text.parse().ok(),

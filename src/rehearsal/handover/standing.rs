@@ -106,7 +106,7 @@ impl Standing {
         matches!(self, Self::Disruption | Self::Unrelated)
     }
 
-    pub(super) const fn is_weaker(self) -> bool {
+    pub(crate) const fn is_weaker(self) -> bool {
         matches!(self, Self::WeakerDurability | Self::WiderAccess)
     }
 

@@ -312,6 +312,9 @@ impl State {
         );
         self.add_effective(part, "retention.ms", &limit(settings.retention_ms));
         self.add_effective(part, "retention.bytes", &limit(settings.retention_bytes));
+        if settings.cleanup_policy.compacts() {
+            self.add_effective(part, "delete.retention.ms", &settings.delete_retention_ms);
+        }
         self.set(
             Property::Partitions(topic),
             Value::Number(simulation.partitions_of(topic).into()),

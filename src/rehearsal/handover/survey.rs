@@ -19,7 +19,7 @@ use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::command::property::{Property, PropertyOwner, Value};
 use crate::sim::config::{Config, Peer};
-use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex, TopicPartition};
 use crate::sim::time::SimTime;
 
 /// What a command changes, and what it found. It is taken when the command is given.
@@ -377,6 +377,13 @@ impl<'a> Survey<'a> {
         hosts
             .chain(self.rehearsal.victims.iter().copied())
             .collect()
+    }
+
+    /// Whether an application writes or reads a topic.
+    pub(super) fn is_in_use(&self, topic: TopicIndex) -> bool {
+        let tools: Vec<_> = self.config().tool_producers().map(Peer::Producer).collect();
+        let hosts = Property::Partitions(topic).hosts(self.simulation);
+        hosts.iter().any(|it| !tools.contains(it))
     }
 
     pub(crate) fn describe(&self, property: &Property) -> String {

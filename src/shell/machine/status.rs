@@ -2,8 +2,8 @@
 //! the status that bash would see, while a failure stays recorded whatever the status is.
 
 use super::{Machine, Status, Stop, error_line, problem};
-use crate::command::{Kind, Problem};
-use crate::shell::GUARD_WARNING;
+use crate::command::{Kind, Missing, Problem};
+use crate::shell::{GUARD_WARNING, Halt};
 
 /// What surrounds the command that is running.
 #[derive(Clone, Copy, Default)]
@@ -42,7 +42,7 @@ impl Machine<'_> {
                     self.fail(problem(&format!("exit status {status}")));
                 }
                 self.state.status = status;
-                self.state.caveats.has_exited = true;
+                self.state.caveats.halt = Some(Halt::Exit);
             }
             _ => {}
         }
@@ -95,7 +95,10 @@ impl Machine<'_> {
         }
 
         // A script that tests the output of an inspection expects either answer.
-        if !(self.is_inspecting && self.is_captured() && self.context.is_tested) {
+        let is_expected = self.is_inspecting && self.is_captured() && self.context.is_tested;
+        if problem.missing == Some(Missing::Name) && self.discards(&problem) {
+            self.state.caveats.discarded.get_or_insert(shown);
+        } else if !is_expected {
             self.add_silent_failure(line, problem);
         }
         Ok(0)
@@ -115,7 +118,8 @@ impl Machine<'_> {
         let Err(Stop::Failed(problem)) = result else {
             return result;
         };
-        if handling == Handling::Unhandled {
+        let is_discarded = self.discards(&problem);
+        if handling == Handling::Unhandled && !is_discarded {
             self.fail(problem);
             return Ok(1);
         }
@@ -124,9 +128,27 @@ impl Machine<'_> {
         self.note(error_line(&problem).trim_end());
         if problem.kind == Kind::Unsupported {
             self.state.caveats.untested.get_or_insert(problem);
+        } else if is_discarded && !self.context.is_tested {
+            self.state.caveats.discarded.get_or_insert(problem);
         }
         self.rejected = None;
         Ok(1)
+    }
+
+    /// Whether nobody would see this error on a real host.
+    const fn discards(&self, problem: &Problem) -> bool {
+        self.silencers > 0 && matches!(problem.kind, Kind::Failed | Kind::Rejected)
+    }
+
+    /// Runs `body`, whose errors go to `/dev/null`. Its author expects it to fail.
+    pub(in crate::shell) fn silenced(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
+        self.silencers += 1;
+        let mut status = body(self);
+        if matches!(&status, Err(Stop::Failed(it)) if self.discards(it)) {
+            status = self.survive(status, Handling::Handled);
+        }
+        self.silencers -= 1;
+        status
     }
 
     /// Runs `body`, whose status is going to be tested.

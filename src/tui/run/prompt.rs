@@ -95,15 +95,7 @@ pub(super) fn execute(run: &mut Run, input: &str) -> Msg {
         }
     }
 
-    let caveats = run.session.input_caveats();
-    let attempt = Attempt {
-        at,
-        error,
-        actions: logged..run.session.command_log().entries().len(),
-        has_blind_guard: caveats.has_blind_guard,
-        refused: caveats.refused.clone(),
-        accepted: caveats.accepted.clone(),
-    };
+    let attempt = Attempt::of(&run.session, at, logged, error);
     run.send(ChecklistMsg::Ran(input, Box::new(attempt)));
     result
 }

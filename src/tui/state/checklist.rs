@@ -4,10 +4,12 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::command::Problem;
 use crate::command::screen::pane::Pane;
+use crate::command::{self, Problem};
 use crate::compact::{SortedMap, SortedSet};
-use crate::runbook::{Command, Entry, Kind, Runbook};
+use crate::runbook::{Command, Entry, Kind, Runbook, with_placeholders};
+use crate::session::Session;
+use crate::shell::{Caveats, Halt};
 use crate::sim::time::SimTime;
 use crate::tui::style::text::visible;
 
@@ -37,12 +39,29 @@ pub(crate) struct Attempt {
     pub(crate) error: Option<Problem>,
     /// Its indexes in the command log.
     pub(crate) actions: Range<usize>,
-    /// Whether it tests the status of a tool that exits with 0 after a refusal.
-    pub(crate) has_blind_guard: bool,
-    /// The commands that were refused with the status 0, if nothing else has failed.
-    pub(crate) refused: Vec<String>,
-    /// The commands of the same tool that succeeded.
-    pub(crate) accepted: Vec<String>,
+    pub(crate) caveats: Caveats,
+    /// Whether the end of the run, or the limit for a loop that waits, has stopped it.
+    pub(crate) is_cut_short: bool,
+}
+
+impl Attempt {
+    /// The input that `session` has just run. It began `at` this time, after `logged` entries.
+    pub(crate) fn of(
+        session: &Session,
+        at: SimTime,
+        logged: usize,
+        error: Option<Problem>,
+    ) -> Self {
+        let caveats = session.input_caveats().clone();
+        Self {
+            at,
+            error,
+            actions: logged..session.command_log().entries().len(),
+            is_cut_short: session.is_over()
+                || caveats.halt == Some(Halt::Limit) && at < session.now(),
+            caveats,
+        }
+    }
 }
 
 impl Checklist {
@@ -174,7 +193,7 @@ impl Checklist {
 
     /// Records an attempt at the command that matches a typed line, and ticks it unless it has
     /// failed. Returns whether there was such a command.
-    pub(crate) fn note(&mut self, typed: &str, attempt: Attempt) -> bool {
+    pub(crate) fn note(&mut self, typed: &str, mut attempt: Attempt) -> bool {
         let command = |index: &usize| self.entries()[*index].command();
         let program = |it: &str| it.split_whitespace().next().map(str::to_owned);
         let copied = self
@@ -191,8 +210,16 @@ impl Checklist {
             return false;
         };
 
-        if attempt.error.is_none() {
-            self.ticked.insert(index);
+        let has_placeholder = self.entries()[index]
+            .command()
+            .is_some_and(|it| !it.missing.is_empty())
+            && with_placeholders(typed, "") != typed;
+        match &mut attempt.error {
+            None => {
+                self.ticked.insert(index);
+            }
+            Some(error) if has_placeholder => error.kind = command::Kind::NeedsValue,
+            Some(_) => {}
         }
         self.attempts.insert(index, attempt);
         true

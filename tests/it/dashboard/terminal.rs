@@ -825,6 +825,49 @@ fn a_later_step_of_maintenance_clears_a_refusal_that_it_repeats_with_success() {
 }
 
 #[test]
+fn a_checklist_gets_the_verdict_of_the_headless_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let [runbook, scenario] = ["r.md", "s.toml"].map(|it| folder.path().join(it));
+    let text = "scenario.duration = '10s'\ncluster.brokers = 1\ntopic = [{ name = 't' }]\n\
+        producer = [{ name = 'p', load = [{ topic = 't', rate = 1 }] }]";
+    std::fs::write(&scenario, text).unwrap();
+    let paths = [&runbook, &scenario].map(|it| it.to_str().unwrap());
+
+    for (line, verdict) in [
+        ("kubectl get pods -l app=<a|b>", "passed"),
+        ("kafka-topics.sh --delete --topic x 2>/dev/null", "passed"),
+        (
+            "topic config t retention.ms=600000 # kdrill: intended",
+            "passed",
+        ),
+        ("topic config t retention.ms=600000", "failed"),
+        ("zkCli.sh ls /brokers", "failed"),
+        ("ssh kafka-9 true", "failed"),
+        (
+            "cat /etc/kafka/jaas.conf || topic config t segment.ms=600000",
+            "open",
+        ),
+    ] {
+        std::fs::write(
+            &runbook,
+            format!("```sh\n{line}\nkafka-topics.sh --list\n```"),
+        )
+        .unwrap();
+        let mut pty = Pty::run(&["rehearse", paths[1], "--runbook", paths[0], "--plain"]);
+        pty.wait_for("planned maintenance");
+        pty.press(format!("{line}\nrunbook run 3\nquit\n").as_bytes());
+
+        let headless = Pty::run(&["runbook", paths[0], paths[1]]).wait_for("Commands: ");
+        for report in [pty.wait_for("Commands: "), headless] {
+            assert!(
+                report.contains(&format!("Verdict: {verdict}")),
+                "{line}: {report}"
+            );
+        }
+    }
+}
+
+#[test]
 fn a_terminal_gets_the_groups_of_the_library_and_then_one_group() {
     let overview = Pty::run(&["list"]).wait_for("searches them all");
     assert!(overview.lines().count() <= 2 * 24, "{overview}");

@@ -113,10 +113,8 @@ fn careful_maintenance_passes_with_its_summary_and_handover() {
 }
 
 #[test]
-fn records_that_failed_for_a_time_need_an_expectation_or_strict() {
+fn records_that_failed_for_a_time_break_an_expectation() {
     let lines = format!("{TOO_LARGE}\nsleep 5\ntopic config orders max.message.bytes=1048588");
-    runbook("", &lines, "", 0);
-    runbook("", &lines, "--strict", 1);
     let report = runbook(NO_FAILURE, &lines, "", 1);
     assert_eq!(report["expectations"][0]["is_caused_by_runbook"], true);
 }
@@ -266,16 +264,14 @@ fn a_restart_that_hides_a_fault_until_the_leaders_return_resolves_nothing() {
 
 #[test]
 fn a_runbook_that_passes_still_names_its_costs_and_untested_settings() {
-    let undone = format!("{TOO_LARGE}\nsleep 20\ntopic config orders max.message.bytes=1048588");
     for (lines, remark) in [
-        (&undone[..], "failed or refused"),
         (
             "kubectl scale deploy/shop --replicas=0\nsleep 90\nkubectl scale deploy/shop --replicas=1",
             "never sent",
         ),
         (
-            "kafka-configs.sh --alter --client-defaults --add-config consumer_byte_rate=10",
-            "`consumer_byte_rate` is not simulated",
+            "kafka-configs.sh --alter --broker-defaults --add-config log.cleaner.threads=2",
+            "`log.cleaner.threads` is not simulated",
         ),
         (ROLLING, "[]"),
     ] {

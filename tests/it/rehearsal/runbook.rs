@@ -175,7 +175,7 @@ fn every_layer_reports_what_it_does_not_support() {
         "kafka-configs.sh --describe --topic __consumer_offsets",
         "kafka-get-offsets.sh --topic __transaction_state",
         "kafka-leader-election.sh --election-type preferred --topic __consumer_offsets --partition 0",
-        "kafka-configs.sh --alter --topic t --add-config cleanup.policy=compact",
+        "kafka-configs.sh --alter --topic t --add-config cleanup.policy=delete",
         "kafka-dump-log.sh --files t-0/00000000000000000000.index",
         "ssh kafka-1 rm -rf /var/lib/kafka/data/t-0",
         "ssh kafka-1 cat /var/lib/kafka/data/meta.properties",

@@ -94,7 +94,7 @@ fn simulator_commands_keep_shell_characters_literal_and_errors_mark_the_word() {
 fn a_failure_is_never_an_empty_result() {
     let mut shell = Shell::new();
     shell
-        .fails("kafka-topics.sh --bogus 2>/dev/null | wc -l", "--bogus")
+        .fails("kafka-topics.sh --bogus | wc -l", "--bogus")
         .fails("echo $(kafka-topics.sh --bogus; true) x", "--bogus")
         .fails(
             "kafka-topics.sh --list | perl -ne print",

@@ -1,0 +1,102 @@
+//! What a runbook's run cannot show: effects that are not simulated or not finished, and outcomes
+//! that depend on luck. They leave the verdict open.
+
+use super::finding::{Finding, Severity};
+use super::report::{Played, line_with};
+use super::waiting;
+use crate::insight::measurement::accounts::simulated;
+use crate::kafka::settings::Acks;
+use crate::rehearsal::handover::{Handover, NEW_PARTITIONS_ADVICE, Standing};
+use crate::session::Session;
+use crate::sim::command::operation::Verb;
+use crate::sim::config::Peer;
+
+/// The groups that skip records unless they happen to find the partitions that the runbook has
+/// added before a producer does.
+pub(super) fn racing_groups(session: &Session) -> Vec<Peer> {
+    if !session.command_log().has_added_partitions() {
+        return Vec::new();
+    }
+    let groups = waiting::unaware_groups(session).filter(|&(_, skips)| skips);
+    groups.map(|(group, _)| Peer::Group(group)).collect()
+}
+
+/// `races` are the [`racing_groups`] soon after the last line.
+pub(super) fn findings(
+    session: &Session,
+    lines: &[Played],
+    handover: &Handover,
+    races: &[Peer],
+) -> Vec<Finding> {
+    let lucky = races
+        .iter()
+        .filter(|it| !handover.explained_losses.contains(it));
+    let mut findings: Vec<_> = lucky.map(|&it| of_race(it, session)).collect();
+    findings.extend(unsimulated(session, lines));
+    findings.extend(of_kill(session, lines, handover));
+    findings.extend(of_unfinished_move(session, lines));
+    findings
+}
+
+fn of_race(group: Peer, session: &Session) -> Finding {
+    let name = session.names().peer_name(group);
+    let text = format!("group {name} skips records if a producer finds the new partitions first");
+    Finding::effect(Severity::Open, text).advising(NEW_PARTITIONS_ADVICE)
+}
+
+/// A finding for each setting of a line whose effect the simulation lacks.
+fn unsimulated(session: &Session, lines: &[Played]) -> Vec<Finding> {
+    let config = session.simulation().config();
+    let mut seen = Vec::new();
+    let mut findings = Vec::new();
+    for (index, entry) in session.command_log().entries().iter().enumerate() {
+        let line = line_with(lines, index);
+        let number = line.map(|it| it.line);
+        let commands = entry.scheduled.iter().flat_map(|it| &it.operation.commands);
+        for setting in commands.flat_map(|it| it.unsimulated(config)) {
+            let text = format!("the effect of `{}` is not simulated", setting.key);
+            let finding = if setting.can_limit_traffic {
+                Finding::effect(
+                    Severity::Open,
+                    text + ", and it can limit or delete traffic",
+                )
+                .unless_intended(line.is_some_and(|it| it.is_intended))
+            } else {
+                Finding::effect(Severity::Note, text)
+            };
+
+            let place = (number, setting.key);
+            if !seen.contains(&place) {
+                seen.push(place);
+                findings.push(finding.at(number));
+            }
+        }
+    }
+    findings
+}
+
+/// Whether a killed leader takes acknowledged records with it depends on the instant.
+fn of_kill(session: &Session, lines: &[Played], handover: &Handover) -> Option<Finding> {
+    let simulation = session.simulation();
+    let kill = handover.commands(Standing::UncleanStop).next()?;
+    let producer = simulated(simulation).find(|&it| {
+        let acks = simulation.client_settings(it).acks();
+        matches!(acks, Some(Acks::None | Acks::Leader))
+    })?;
+
+    let name = session.names().peer_name(Peer::Producer(producer));
+    let text = format!("killing a broker can lose records of {name}, which lacks `acks=all`");
+    Some(Finding::effect(Severity::Open, text).at(line_with(lines, kill).map(|it| it.line)))
+}
+
+fn of_unfinished_move(session: &Session, lines: &[Played]) -> Option<Finding> {
+    session.maintenance()?;
+    let mut entries = session.command_log().entries().iter();
+    let last = entries.rposition(|it| it.has_verb(Verb::Reassign))?;
+    let simulation = session.simulation();
+    let partition = simulation.moving_partitions().into_iter().next()?;
+
+    let name = simulation.partition_name(partition);
+    let text = format!("the reassignment of {name} has not finished at the end of the run");
+    Some(Finding::effect(Severity::Open, text).at(line_with(lines, last).map(|it| it.line)))
+}
