@@ -120,8 +120,6 @@ pub(crate) struct Imported {
     pub(crate) notes: Vec<String>,
     /// How many of the first notes report a mistake in the file.
     pub(crate) warnings: usize,
-    /// Why the file does not configure this kind of component, if it does not.
-    pub(crate) mismatch: Option<String>,
     /// Why a Python client does not start with these settings, although the Java client would.
     pub(crate) refusal: Option<String>,
 }
@@ -137,13 +135,12 @@ pub(crate) fn read(
 ) -> Result<Imported, String> {
     let syntax = syntax_of(name, text, selection);
     let unread = unsupported::format((name, text), syntax, log_class(selection.role));
-    let unread = unread.filter(|_| selection.format.is_none());
-    let parsed = flatten(text, syntax, selection.role);
-    let mut entries = parsed.map_err(|why| unread.clone().unwrap_or(why))?;
-    // An unsupported file that parses is a mismatch, not an error: stored scenarios refer to it.
-    entries.retain(|_| unread.is_none());
+    if let Some(why) = unread.filter(|_| selection.format.is_none()) {
+        return Err(why);
+    }
+    let mut entries = flatten(text, syntax, selection.role)?;
     let mut notes = Vec::from_iter(apply_profiles(&mut entries, selection, profile_file)?);
-    let refusal = unread.or(remove_unsupported(&mut entries, selection.role));
+    let refusal = remove_unsupported(&mut entries, selection.role);
     let sections = sections::find(&entries, syntax, selection)?;
     let clients = sections::clients(&sections, selection.role);
     let section = match &selection.section {
@@ -184,11 +181,11 @@ pub(crate) fn read(
         sections: clients.iter().map(|it| it.name.clone()).collect(),
         notes,
         warnings: 0,
-        mismatch: None,
         refusal: None,
     };
     // An empty file means the defaults for a named client, a consumer or a broker.
-    let allows_empty = selection.client.is_some() || selection.role != Component::Producer;
+    let allows_empty =
+        refusal.is_none() && (selection.client.is_some() || selection.role != Component::Producer);
     match section {
         Some(section) => {
             if syntax == Syntax::Log {
@@ -196,9 +193,8 @@ pub(crate) fn read(
             }
             imported.take(section, &entries, syntax, selection);
         }
-        None if refusal.is_some() => imported.mismatch = refusal,
         None if entries.is_empty() && syntax == Syntax::Properties && allows_empty => {}
-        None => imported.mismatch = Some(mismatch(&entries, syntax, selection.role)),
+        None => return Err(refusal.unwrap_or_else(|| mismatch(&entries, syntax, selection.role))),
     }
     Ok(imported)
 }

@@ -29,9 +29,6 @@ use crate::text::strings::{escaped, listed};
 use super::World;
 use super::settings::{Setting, Settings};
 
-const UNREADABLE: &str =
-    "write its settings into `config`, or remove `config-file` for the defaults";
-
 /// Adds the settings of a table's `config-file`, if it has one.
 pub(super) fn import(
     world: &mut World<'_>,
@@ -53,10 +50,6 @@ pub(super) fn import(
         .follow(world.home(span), path, FileKind::Import);
     let imported = source
         .and_then(|source| read(world.sources, source, &selection, settings))
-        .and_then(|imported| match &imported.mismatch {
-            Some(why) => Err(Problem::new(format!("{path}: {why}")).hint(UNREADABLE)),
-            None => Ok(imported),
-        })
         .map_err(|problem| world.problem(problem.at(span, "")))
         .ok()?;
     let is_expected = imported.format == "properties"
@@ -271,7 +264,7 @@ impl Imported {
             selection,
             &mut Settings::default(),
         );
-        imported.ok().filter(|it| it.mismatch.is_none())
+        imported.ok()
     }
 }
 
@@ -290,7 +283,6 @@ pub(crate) fn open_producer_file(
         .and_then(|source| {
             let imported = read(&mut sources, source, selection, &mut settings)?;
             let about = |text: &String| Problem::new(format!("{}: {text}", path.display()));
-            imported.mismatch.as_ref().map(about).map_or(Ok(()), Err)?;
             if let Some(why) = &imported.refusal {
                 return Err(about(why).hint("for another release, give --version"));
             }

@@ -121,12 +121,8 @@ fn an_unsupported_format_is_named_in_a_file_and_in_a_pipe() {
         for line in [format!("lint {name}"), format!("new --properties {name}")] {
             sandbox.run(&line, 2).has(what).has(advice);
         }
-        // A scenario still loads if the file happens to parse, as in earlier releases.
         let line = format!("run base.toml --until 1s --set producer.p.config-file={name}");
-        let output = sandbox.command(&line).output().unwrap();
-        let message = String::from_utf8_lossy(&output.stderr);
-        assert!(message.contains(what), "{message}");
-        assert_eq!(output.status.success(), message.contains("NOT APPLIED"));
+        sandbox.run(&line, 2).has(what);
         sandbox.pipe(text, "lint -", 2).has(what).has(advice);
     }
 }
