@@ -18,6 +18,7 @@ use super::options::screen::ScreenOptions;
 use super::placement::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
 use crate::command::units::duration;
+use crate::compact::push_new;
 use crate::insight::comparison::{Summary, changes};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, interrupt, open_output, output_format};
@@ -143,7 +144,14 @@ fn report(args: &DiffArgs, format: Format, a: Scenario, b: Scenario) -> Result<E
     });
     let [a, b] = [&pair.a, &pair.b];
     let mut changes = changes(&before, &after);
-    let mut caveats = [a, b].map(Session::caveats);
+    let mut caveats = [a, b].map(|run| {
+        // A comparison does not say why an expectation is inconclusive, so it lists every gap.
+        let mut all = run.gaps();
+        for caveat in run.caveats() {
+            push_new(&mut all, caveat);
+        }
+        all
+    });
     caveats[0].extend(consumers::later_starts(a, b));
     caveats[1].extend(consumers::later_starts(b, a));
     let is_sizing = a.scenario().config.brokers.len() != b.scenario().config.brokers.len();

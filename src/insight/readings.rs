@@ -4,6 +4,7 @@ use super::Insight;
 use crate::insight::measurement::accounts::{GroupAccount, READING_INTERVAL};
 use crate::insight::measurement::history::{History, Sources};
 use crate::sim::Simulation;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 
 impl Insight {
@@ -90,9 +91,26 @@ impl Insight {
         if !self.is_trial {
             self.curves
                 .read_backlogs(simulation, &self.ledger, self.history.last_time());
+            let is_idle = || is_idle(simulation, &self.group_accounts);
+            self.commands.read(simulation.now(), is_idle);
         }
         self.with_judge(simulation, None, |judge, records, _| {
             judge.read_limits(records);
         });
     }
+}
+
+/// Whether no record waits to be sent or read. A script or a transaction may be under way anyway.
+fn is_idle(simulation: &Simulation, groups: &[GroupAccount]) -> bool {
+    let is_done = |it: ProducerIndex| {
+        let own = &simulation.config().producers[it.index()];
+        own.script.is_empty()
+            && own.client.transactional_id().is_none()
+            && simulation.records_waiting_since(it, SimTime::NEVER) == 0
+            && simulation.records_unsent(it).total() == 0
+    };
+    let has_read = |it: &GroupAccount| it.lag.is_none_or(|lag| lag <= it.uncommitted);
+    !simulation.focus().is_partial()
+        && simulation.exact_producers().all(is_done)
+        && groups.iter().all(has_read)
 }

@@ -1,5 +1,7 @@
 //! The caveats of a run, which reports, comparisons, sweep cells and the dashboard all show.
 
+use std::cell::LazyCell;
+
 use super::Session;
 use super::faults::Fault;
 use crate::command::render_operation;
@@ -8,6 +10,7 @@ use crate::insight::observation::names;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind, Refusal};
 use crate::insight::verdict::expect::expectation::Check;
 use crate::insight::verdict::expect::judge::blind_spots;
+use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::secrets::masked;
 use crate::sim::RETENTION_DELAY;
@@ -20,6 +23,13 @@ use crate::text::number;
 
 /// The bytes per second up to which a broker's hardware need not be described.
 const ORDINARY_BYTE_RATE: f64 = 1e9;
+
+/// Why a fault met no record.
+enum Miss {
+    IdleBrokers,
+    EmptyPartition,
+    Lull,
+}
 
 impl Session {
     /// Those that no expectation's result states: first the gaps, and then all others.
@@ -213,7 +223,8 @@ impl Session {
     /// Whether some fault was applied, at least in part, while records could meet it.
     pub(crate) fn has_effective_fault(&self) -> bool {
         let faults = self.applied_faults();
-        let missed = [self.late_faults(), self.idle_faults()].concat();
+        let mut missed = self.late_faults();
+        missed.extend(self.idle_faults().into_iter().map(|(fault, _)| fault));
         // Steps are counted, because the engine reports some of them in another form.
         let is_applied = |at| {
             let given = faults.iter().filter(|it| it.at == at);
@@ -238,7 +249,7 @@ impl Session {
         }
         let evidence = &self.insight.commands;
         // Traffic that stops with work left over is the effect of a fault.
-        let is_drained = std::cell::LazyCell::new(|| self.is_drained());
+        let is_drained = LazyCell::new(|| self.is_drained());
         let is_late = |at| self.now() <= at || evidence.last_traffic < at && *is_drained;
         let mut faults = self.applied_faults();
         faults.retain(|fault| {
@@ -265,60 +276,87 @@ impl Session {
         caveats.collect()
     }
 
-    /// The faults of a finished run that hit only brokers that serve nothing.
-    fn idle_faults(&self) -> Vec<Fault> {
+    /// The faults of a finished run that hit nothing, although traffic followed them.
+    fn idle_faults(&self) -> Vec<(Fault, Miss)> {
         if !self.is_finished {
             return Vec::new();
         }
-        let config = self.simulation.config();
-        let idle: Vec<_> = config
-            .broker_indices()
-            .filter(|&it| self.is_idle(it))
-            .map(Peer::Broker)
-            .collect();
-        if idle.is_empty() {
-            return Vec::new();
-        }
+        let brokers = self.simulation.config().broker_indices();
+        let idle: Vec<_> = brokers.filter(|&it| self.is_idle(it)).collect();
 
-        let misses = |command: &Command| match *command {
-            Command::Broker(broker, _)
-            | Command::SwallowResponses { broker, .. }
-            | Command::RestartBroker(broker)
-            | Command::RestartInTurn(broker)
-            | Command::ResizeDisk(broker, _)
-            | Command::ResizeHeap(broker, _) => idle.contains(&Peer::Broker(broker)),
-            _ => command.endpoints().iter().any(|it| idle.contains(it)),
-        };
-        // A client can still wait for such a broker's metadata.
-        let triage = std::cell::LazyCell::new(|| Triage::of(&self.simulation, &self.insight, None));
+        // A client can still wait for an idle broker's metadata.
+        let triage = LazyCell::new(|| Triage::of(&self.simulation, &self.insight, None));
         let has_harmed = |fault: &Fault| {
             let parts = triage.findings.iter().flat_map(|it| &it.parts);
             parts
                 .filter_map(|it| it.cause.command())
                 .any(|(at, _)| fault.acts_at(at))
         };
-        let late = self.late_faults();
+        let late = LazyCell::new(|| self.late_faults());
         let refusals = &self.insight.commands.refusals;
-        let mut faults = self.applied_faults();
-        faults.retain(|fault| {
-            fault.steps().iter().all(misses)
-                && !late.contains(fault)
-                && refusals.iter().all(|it| it.at != fault.at)
-                && !has_harmed(fault)
+        let missed = self.applied_faults().into_iter().filter_map(|fault| {
+            let miss = self.miss_of(&fault, &idle)?;
+            let is_applied = refusals.iter().all(|it| it.at != fault.at);
+            (is_applied && !late.contains(&fault) && !has_harmed(&fault)).then_some((fault, miss))
         });
-        faults
+        missed.collect()
+    }
+
+    fn miss_of(&self, fault: &Fault, idle: &[BrokerIndex]) -> Option<Miss> {
+        let is_on_idle = |command: &Command| match *command {
+            Command::Broker(broker, _)
+            | Command::SwallowResponses { broker, .. }
+            | Command::RestartBroker(broker)
+            | Command::RestartInTurn(broker)
+            | Command::ResizeDisk(broker, _)
+            | Command::ResizeHeap(broker, _) => idle.contains(&broker),
+            _ => idle
+                .iter()
+                .any(|&it| command.endpoints().contains(&Peer::Broker(it))),
+        };
+        let is_on_empty = |command: &Command| match *command {
+            Command::Inject { partition, .. } => {
+                let index = self.simulation.find_partition(partition);
+                index.is_some_and(|it| self.simulation.partition_state(it).records_in == 0)
+            }
+            _ => false,
+        };
+        let is_lull = |end| self.insight.commands.is_lull(fault.at, end);
+
+        if fault.steps().iter().all(is_on_idle) {
+            Some(Miss::IdleBrokers)
+        } else if fault.steps().iter().all(is_on_empty) {
+            Some(Miss::EmptyPartition)
+        } else {
+            // A pause of the load is itself such a period.
+            let is_pause = fault.repair() == Remedy::LowerRate;
+            (!is_pause && fault.end.is_some_and(is_lull)).then_some(Miss::Lull)
+        }
     }
 
     fn idle_commands(&self) -> Vec<Caveat> {
-        let detail = "it hit only brokers without a replica of a topic in use. Check the topics' \
-                      `partitions` and `replication-factor`, which are 1 by default";
-        let caveats = self.idle_faults().into_iter().map(|fault| {
+        let caveats = self.idle_faults().into_iter().map(|(fault, miss)| {
             let summary = format!(
                 "`{}` at {} tested nothing",
                 fault.line,
                 short_time(fault.at)
             );
-            Caveat::new(CaveatKind::CommandOnIdleBrokers, &summary, detail).decisive_from(fault.at)
+            let (kind, detail) = match miss {
+                Miss::IdleBrokers => (
+                    CaveatKind::CommandOnIdleBrokers,
+                    "it hit only brokers without a replica of a topic in use. Check the topics' \
+                     `partitions` and `replication-factor`, which are 1 by default",
+                ),
+                Miss::EmptyPartition => (
+                    CaveatKind::CommandWithoutTraffic,
+                    "no record was sent to its partition",
+                ),
+                Miss::Lull => (
+                    CaveatKind::CommandWithoutTraffic,
+                    "no record was sent or read while it lasted",
+                ),
+            };
+            Caveat::new(kind, &summary, detail).decisive_from(fault.at)
         });
         caveats.collect()
     }

@@ -73,7 +73,7 @@ mod tests {
             cluster = { brokers = 1, link.bandwidth = '10kB/s' }
             topic = [{ name = 't' }]
             producer = [{ name = 'app', load = [{ topic = 't', rate = 100, value.bytes = 1000 }] }]
-            expect = [{ no = ['unwritten'] }]";
+            expect = [{ metric = 'ledger.records-failed', equals = 0, to = '2s' }]";
         let source = Source::Text {
             name: "backlog".to_owned(),
             text: text.to_owned(),

@@ -1,13 +1,14 @@
 //! The paragraphs of `kdrill lint` for a librdkafka producer: the guarantees, queue capacity,
 //! batching and timeouts that its configuration gives.
 
-use super::retries::Retries;
+use super::retries::{FAILOVER_MS, Retries};
 use super::{
-    Client, LintArgs, Meaning, bytes, guarantees, meaning, record_size, seconds, span,
+    Client, LintArgs, Meaning, Risk, bytes, guarantees, meaning, record_size, risk, seconds, span,
     without_idempotence,
 };
 use crate::kafka::backoff::{JITTER_PERCENT, rdkafka_backoff_us};
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
+use crate::remedy::typical::Typical;
 
 /// The errors that use a retry (`rd_kafka_handle_Produce_error`).
 const COUNTED: &str = "Timeouts, lost connections and NOT_ENOUGH_REPLICAS with acks=all count; \
@@ -45,7 +46,7 @@ pub(super) fn meanings(
         args,
     ));
     meanings.extend([
-        queue(settings, args),
+        queue(settings, client, args),
         reports(settings),
         batches(settings, args),
         delivery(settings, retries),
@@ -81,7 +82,7 @@ fn promise(settings: &RdkafkaProducerSettings) -> String {
     format!("{acks}; {order}.")
 }
 
-fn queue(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
+fn queue(settings: &RdkafkaProducerSettings, client: Client<'_>, args: &LintArgs) -> Meaning {
     let by_bytes = settings.queue.value_bytes_max / u64::from(args.value_bytes.value.max(1));
     let by_number = settings.queue.messages_max.map_or(u64::MAX, u64::from);
     let records = by_bytes.min(by_number);
@@ -98,7 +99,27 @@ fn queue(settings: &RdkafkaProducerSettings, args: &LintArgs) -> Meaning {
          then fails immediately with _QUEUE_FULL: call poll() and retry.",
         seconds(records as f64 / args.rate.value as f64),
     );
-    meaning("queue", text)
+    if FAILOVER_MS as f64 <= 1e3 * records as f64 / args.rate.value as f64 {
+        return meaning("queue", text);
+    }
+
+    let text = format!(
+        "{text} A crashed broker can stay leader for {}, so an application that does not retry \
+         drops records.",
+        span(FAILOVER_MS.next_multiple_of(1_000)),
+    );
+    // The defaults, or twice what a failover needs at this rate.
+    let messages = (2 * FAILOVER_MS * args.rate.value as u64 / 1_000).max(100_000);
+    let kbytes = (messages * u64::from(args.value_bytes.value) / 1_024).max(1_048_576);
+    let values = [messages, kbytes].map(|it| it.min(i32::MAX as u64).to_string());
+    let wanted = [
+        Typical::exactly("queue.buffering.max.messages", &values[0]),
+        Typical::exactly("queue.buffering.max.kbytes", &values[1]),
+    ];
+    Meaning {
+        assumed: (!args.rate.is_given).then_some("--rate"),
+        ..risk(Risk::Blocking, text).advising(&wanted, client)
+    }
 }
 
 fn reports(settings: &RdkafkaProducerSettings) -> Meaning {

@@ -8,6 +8,7 @@ use crate::insight::measurement::accounts::simulated;
 use crate::kafka::settings::Acks;
 use crate::rehearsal::handover::{Handover, NEW_PARTITIONS_ADVICE, Standing};
 use crate::session::Session;
+use crate::sim::command::Command;
 use crate::sim::command::operation::Verb;
 use crate::sim::config::Peer;
 
@@ -35,6 +36,7 @@ pub(super) fn findings(
     findings.extend(unsimulated(session, lines));
     findings.extend(of_kill(session, lines, handover));
     findings.extend(of_unfinished_move(session, lines));
+    findings.extend(of_topic_changes(session, lines));
     findings
 }
 
@@ -87,6 +89,54 @@ fn of_kill(session: &Session, lines: &[Played], handover: &Handover) -> Option<F
     let name = session.names().peer_name(Peer::Producer(producer));
     let text = format!("killing a broker can lose records of {name}, which lacks `acks=all`");
     Some(Finding::effect(Severity::Open, text).at(line_with(lines, kill).map(|it| it.line)))
+}
+
+/// Changes of a topic whose harm needs a later fault or a later reader.
+fn of_topic_changes(session: &Session, lines: &[Played]) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for (index, entry) in session.command_log().entries().iter().enumerate() {
+        let line = line_with(lines, index);
+        let commands = entry.scheduled.iter().flat_map(|it| &it.operation.commands);
+        for text in commands.filter_map(|it| latent_harm(it, session)) {
+            let finding = Finding::effect(Severity::Open, text);
+            let finding = finding.unless_intended(line.is_some_and(|it| it.is_intended));
+            findings.push(finding.at(line.map(|it| it.line)));
+        }
+    }
+    findings
+}
+
+fn latent_harm(command: &Command, session: &Session) -> Option<String> {
+    let simulation = session.simulation();
+    let config = simulation.config();
+    match *command {
+        Command::AddPartitions { topic, .. } | Command::PlacePartitions { topic, .. } => {
+            let compacts = simulation.topic_settings(topic)?.cleanup_policy.compacts();
+            let has_moved = session.insight().curves.keys.shares.contains_key(&topic);
+            (compacts && has_moved).then(|| {
+                let name = config.topic_name(topic);
+                format!(
+                    "{name} is compacted, so a moved key keeps its old value in its old partition"
+                )
+            })
+        }
+        Command::SetTopic { topic, ref changes } => {
+            changes.iter().find(|(key, _)| key == "max.message.bytes")?;
+            let limit = simulation.topic_settings(topic)?.max_message_bytes;
+            // The Java client splits a batch that is too large.
+            let producer = simulated(simulation).find(|&it| {
+                let client = simulation.client_settings(it).rdkafka();
+                let mut loads = config.producers[it.index()].loads.iter();
+                client.is_some_and(|it| limit < it.batch_size_bytes.min(it.message_max_bytes))
+                    && loads.any(|it| it.topic == topic)
+            })?;
+            let name = session.names().peer_name(Peer::Producer(producer));
+            Some(format!(
+                "after any stall, the batches of {name} can exceed `max.message.bytes` and fail"
+            ))
+        }
+        _ => None,
+    }
 }
 
 fn of_unfinished_move(session: &Session, lines: &[Played]) -> Option<Finding> {

@@ -1,8 +1,11 @@
 //! What a run did not test, or tested differently from what its scenario says. A decisive caveat
 //! leaves the limits that held inconclusive. Any other is shown with every result.
 
+use std::ops::RangeInclusive;
+
 use serde::Serialize;
 
+use crate::insight::measurement::accounts::READING_INTERVAL;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
 use crate::sim::fact::{Fact, Flow, Stamped};
@@ -33,6 +36,7 @@ pub(crate) enum CaveatKind {
     CommandRefused,
     CommandAfterTraffic,
     CommandOnIdleBrokers,
+    CommandWithoutTraffic,
     CommandNotSimulated,
     ExpectationLeftOut,
     FaultRefitted,
@@ -128,6 +132,7 @@ impl Caveat {
             CaveatKind::CommandRefused
                 | CaveatKind::CommandAfterTraffic
                 | CaveatKind::CommandOnIdleBrokers
+                | CaveatKind::CommandWithoutTraffic
                 | CaveatKind::CommandNotSimulated
         )
     }
@@ -162,12 +167,20 @@ pub(crate) struct CommandEvidence {
     pub(crate) refusals: Vec<Refusal>,
     /// When a record was last written, read, committed or harmed.
     pub(crate) last_traffic: SimTime,
+    /// The periods in which no record moved or waited: the latest, and those with a command.
+    lulls: Vec<RangeInclusive<SimTime>>,
+    /// When a record last waited, and when a command was last applied.
+    last_wait: SimTime,
+    last_command: SimTime,
 }
 
 impl CommandEvidence {
     pub(in crate::insight) fn observe(&mut self, event: &Stamped) {
         if self.refusals.len() < REFUSALS_MAX {
             self.refusals.extend(Refusal::of(event));
+        }
+        if let Fact::CommandApplied(_) | Fact::OperationApplied(_) = event.fact {
+            self.last_command = event.at;
         }
         if let Fact::BatchFailed { .. }
         | Fact::UnassignedFailed { .. }
@@ -180,6 +193,28 @@ impl CommandEvidence {
         {
             self.last_traffic = self.last_traffic.max(event.at);
         }
+    }
+
+    /// `is_idle` is asked only if no record has moved since the last reading.
+    pub(in crate::insight) fn read(&mut self, now: SimTime, is_idle: impl FnOnce() -> bool) {
+        if now < self.last_traffic + READING_INTERVAL {
+            return;
+        }
+        if !is_idle() {
+            self.last_wait = now;
+            return;
+        }
+        let start = self.last_traffic.max(self.last_wait);
+        let last_command = self.last_command;
+        self.lulls
+            .pop_if(|it| *it.start() == start || last_command < *it.start());
+        self.lulls.push(start..=now);
+    }
+
+    /// Whether no record moved or waited between these times.
+    pub(crate) fn is_lull(&self, from: SimTime, to: SimTime) -> bool {
+        let mut lulls = self.lulls.iter();
+        lulls.any(|it| *it.start() < from && it.contains(&to))
     }
 
     pub(in crate::insight) fn observe_flows(&mut self, flows: &[Flow]) {

@@ -52,18 +52,18 @@ impl Session {
                     .then_some(Try { shift, recovery }),
             );
         }
-        if judge
-            .held_limits()
-            .any(|it| judge.is_exposed(it, &self.simulation))
+        let exposures = judge.held_limits();
+        let exposures = exposures.filter_map(|it| judge.exposed_until(it, &self.simulation));
+        if let Some(last) = exposures.max()
             && let Some(fault) = self.applied_faults().first()
-            && fault.at <= judge.last_exposure()
+            && fault.at <= last
         {
             tries.extend((1..=INSTANTS).map(|number| Try {
                 shift: Shift {
                     from: fault.at,
                     by: SimSpan::from_micros(number * GOLDEN % 1_000_000 * SPREAD_SECONDS),
                 },
-                recovery: Some(self.now().min(judge.last_exposure() + RECOVERY)),
+                recovery: Some(self.now().min(last + RECOVERY)),
             }));
         }
         tries
@@ -82,7 +82,8 @@ impl Session {
             start.run_to(ACTIVITY, first - SimSpan::from_nanos(1))?;
         }
 
-        let (harm, end) = (self.harm_by_chance(), self.now());
+        let harm = self.harm_by_chance();
+        let end = self.now();
         for group in tries.chunks(cores()) {
             let tasks = group.iter().map(|&one| {
                 let copy = start.shifted(one.shift);
@@ -115,17 +116,25 @@ impl Session {
         !failed.is_empty()
     }
 
-    /// The records that were lost, duplicated or reordered.
-    fn harm_by_chance(&self) -> [u64; 3] {
+    /// The records that were lost, duplicated, reordered, abandoned or copied again.
+    fn harm_by_chance(&self) -> [u64; 5] {
         let total = self.insight.ledger().total();
-        [total.acknowledged_lost, total.duplicated, total.reordered]
+        let groups = self.simulation.config().group_indices();
+        let sources = groups.filter_map(|it| self.simulation.source_totals(it));
+        [
+            total.acknowledged_lost,
+            total.duplicated,
+            total.reordered,
+            total.abandoned(),
+            sources.map(|it| it.duplicates).sum(),
+        ]
     }
 
     /// The finished run, unless it has recovered with no more than this `harm`.
     fn play_try(
         mut self,
         one: Try,
-        harm: [u64; 3],
+        harm: [u64; 5],
         end: SimTime,
     ) -> Result<Option<Self>, Interrupted> {
         if let Some(recovery) = one.recovery {

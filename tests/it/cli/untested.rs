@@ -38,12 +38,17 @@ fn a_check_does_not_pass_if_it_cannot_read_a_setting_that_decides_the_run() {
 }
 
 #[test]
-fn a_strict_check_fails_only_for_a_disk_that_fills_in_a_longer_run() {
+fn a_disk_that_fills_soon_is_inconclusive_and_a_later_one_a_caveat() {
     let sandbox = gate("acks=all\n");
     // Each broker stores 200 KiB/s, which fills the free 8 MiB in about 40 s.
     let disk = "--set disk-size=1GiB --set disk-used=1016MiB";
     sandbox
-        .run(&format!("{CHECK} {disk}"), 1)
+        .run(&format!("gate.toml --brief {disk}"), 3)
+        .has("but at this rate, the disk of broker");
+    let later = "--set disk-size=10GiB";
+    sandbox.run(&format!("gate.toml --brief {later}"), 0);
+    sandbox
+        .run(&format!("{CHECK} {later}"), 1)
         .has("holds only so far: at this rate, the disk of broker");
     sandbox
         .run(
@@ -97,6 +102,14 @@ fn lint_has_a_risk_for_the_settings_with_which_a_run_refuses_records() {
         ("max.block.ms=0\n", 1),
     ] {
         let sandbox = gate(properties);
+        sandbox.run("lint shop.properties --rate 200", code);
+        sandbox.run(crash, code);
+    }
+
+    // At this rate, 500 messages last for a part of a failover, and 5,000 for all of it.
+    for (messages, code) in [(500, 1), (5000, 0)] {
+        let queue = format!("enable.idempotence=true\nqueue.buffering.max.messages={messages}\n");
+        let sandbox = gate(&queue);
         sandbox.run("lint shop.properties --rate 200", code);
         sandbox.run(crash, code);
     }

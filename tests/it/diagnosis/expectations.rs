@@ -122,11 +122,11 @@ fn a_failed_wildcard_names_the_offending_metric() {
 fn events_match_on_their_message() {
     assert_kept(&run(
         WORKERS,
-        "timeline = [{ at = '1s', do = 'broker config 1 num.io.threads=9' }]
+        "timeline = [{ at = '1s', do = 'broker config 1 log.cleaner.threads=9' }]
         expect = [
           { event = 'RecordTooLargeException', message = 'is * bytes', count.exactly = 1500 },
           { event = 'RecordTooLargeException', message = 'Expiring', count.exactly = 0 },
-          { event = 'config-not-simulated', message = 'num.io.threads', count.exactly = 1 },
+          { event = 'config-not-simulated', message = 'log.cleaner.threads', count.exactly = 1 },
         ]",
     ));
 }

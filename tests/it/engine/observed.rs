@@ -13,6 +13,8 @@ fn every_observed_result_is_reproduced() {
     for path in paths.filter(|path| path.extension().is_some_and(|end| end == "toml")) {
         let loaded = scenario::open(Source::Path(path.clone()), &Overrides::default()).unwrap();
         let mut session = Session::open(loaded, Memory::ForwardsOnly);
+        // They describe what real Kafka did in a run of this length.
+        session.judge_as_written();
         let _ = session.advance_to(session.end(), u64::MAX);
         session.finish();
         assert!(!session.insight().judgements().is_empty(), "{path:?}");

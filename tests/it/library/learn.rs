@@ -256,11 +256,7 @@ fn verify_finds_each_kind_of_unsound_challenge() {
         ),
         ("retries=5", "key=spill", "the wrong answer fails"),
         ("at = \"1s\"", "at = \"8s\"", "doing nothing fails"),
-        (
-            goals,
-            "{ metric = 'producer.p.buffer-available-bytes', reduce = 'min', above = 1 }",
-            "sending nothing fails",
-        ),
+        (goals, "{ event = 'link-changed' }", "sending nothing fails"),
         ("equals = 0 } }", "above = 0 } }", "one choice is right"),
         ("rate=90", "rat=90", "every option loads"),
     ] {

@@ -327,3 +327,24 @@ fn wider_access_fails_but_a_narrow_grant_to_a_new_client_is_a_warning() {
         printed.has("widens access");
     }
 }
+
+#[test]
+fn a_topic_change_whose_harm_comes_later_is_open() {
+    let limit = format!("{TOPIC} --add-config max.message.bytes=4096");
+    runbook("", &limit, "", 0);
+    let librdkafka = "--set client=librdkafka";
+    assert_reason(&runbook("", &limit, librdkafka, 3), "can exceed");
+    runbook(
+        "",
+        &limit,
+        &format!("{librdkafka} --set batch.size=4000"),
+        0,
+    );
+
+    let grow = "kafka-topics.sh --alter --topic orders --partitions 2";
+    let keyed = "--set key.uniform=20 --set auto.offset.reset=earliest";
+    runbook("", grow, keyed, 0);
+    let compacted = format!("{keyed} --set topic.orders.config.cleanup.policy=compact");
+    assert_reason(&runbook("", grow, &compacted, 3), "is compacted");
+    runbook("", &format!("{grow} {INTENDED}"), &compacted, 0);
+}

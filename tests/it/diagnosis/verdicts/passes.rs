@@ -133,7 +133,10 @@ fn a_command_that_tested_nothing_leaves_the_later_limits_inconclusive() {
     const QUOTA: &str = "10s kafka-configs.sh --alter --entity-type clients --entity-default \
                          --add-config consumer_byte_rate=10";
     const THREADS: &str = "10s kafka-configs.sh --alter --entity-type brokers --entity-default \
-                           --add-config num.io.threads=12";
+                           --add-config log.cleaner.threads=2";
+    const LULL: &str =
+        "--set 'load.1.rate=[{rate=20},{from=\"9s\",rate=0},{from=\"20s\",rate=20}]'";
+    const INJECT: &str = "10s inject NOT_ENOUGH_REPLICAS --partition orders-3 --count 1";
     const STOP: &str = "9s broker stop 1 --for 10s";
     const SPARE: &str = "--set cluster.brokers=4 --set 'topic.orders.replicas=[[1,2,3]]' \
                          --set topic.orders.partitions=1 --set 'consumer=[]'";
@@ -144,6 +147,10 @@ fn a_command_that_tested_nothing_leaves_the_later_limits_inconclusive() {
         (&[STOP, "15s broker start *"], "", "HH", "delivered all"),
         (&["20s link cut shop * --for 5s"], "--set load.1.records=300", "?H", "after all traffic"),
         (&["10s broker kill 4 --for 15s"], SPARE, "?H", "tested nothing"),
+        (&["12s link cut shop * --for 5s"], LULL, "?H", "while it lasted"),
+        (&["12s link cut shop * --for 12s"], LULL, "HH", "delivered all"),
+        (&[INJECT], "--set load.1.partition=0", "?H", "no record was sent to its partition"),
+        (&[INJECT], "--set load.1.partition=3", "HH", "delivered all"),
         (&[QUOTA], "--set load.1.rate=20", "?H", "is not simulated"),
         (&[THREADS], "--set load.1.rate=20", "HH", "delivered all"),
     ];
@@ -266,6 +273,22 @@ fn a_missing_guarantee_is_inconclusive_only_where_it_matters() {
         );
         assert_eq!(verdicts(&report), expected, "{fault} {options}");
     }
+}
+
+#[test]
+fn a_restart_that_happens_to_find_the_buffer_empty_is_no_pass() {
+    // One record a second waits for 300 ms.
+    let sandbox = shop(&["10.7s producer restart shop"], &["no = ['abandoned']"]);
+    let lucky = report(&sandbox, "--set load.1.rate=1 --set linger.ms=300");
+    assert_eq!(lucky["totals"]["records_abandoned"], 0);
+    assert_eq!(verdicts(&lucky), "F");
+    assert_eq!(replayed(&sandbox, &lucky)["totals"]["records_abandoned"], 1);
+
+    let graceful = shop(
+        &["10.2s deploy shop linger.ms=200"],
+        &["no = ['abandoned']"],
+    );
+    graceful.run("s.toml -q --set load.1.rate=1 --set linger.ms=300", 0);
 }
 
 #[test]

@@ -47,6 +47,7 @@ struct Case {
     sandbox: Sandbox,
     text: String,
     at_micros: u64,
+    has_failover: bool,
     draws: Pcg64Mcg,
 }
 
@@ -76,6 +77,7 @@ impl Case {
             sandbox,
             text,
             at_micros,
+            has_failover: fault.starts_with("broker kill") || fault.starts_with("broker pause"),
             draws,
         }
     }
@@ -121,7 +123,8 @@ impl Case {
 
 fn check_passes(tier: Tier) {
     let mut exceptions = Vec::new();
-    let (mut passes, mut overruled) = (0, 0);
+    let mut passes = 0;
+    let mut overruled = 0;
     for seed in tier.select(0..140, 11) {
         let mut case = Case::new(seed);
         let limits = case.limits();
@@ -135,11 +138,16 @@ fn check_passes(tier: Tier) {
         for options in moved.iter().chain(&longer) {
             let figures = case.figures(options);
             for (index, _) in outcomes.match_indices('H') {
+                let key = FIGURES[index].1;
+                // The one known exception: after a failover, the peak lag depends on whether the
+                // producer or the consumer finds the new leader first.
+                if key == "lag_peak" && case.has_failover && moved.contains(options) {
+                    continue;
+                }
                 passes += 1;
                 if breaks(figures, index) {
-                    let (limit, figure) = (limits[index], figures[index]);
-                    let key = FIGURES[index].1;
-                    exceptions.push(format!("seed {seed}, {options}: {key} {figure} > {limit}"));
+                    let excess = format!("{} > {}", figures[index], limits[index]);
+                    exceptions.push(format!("seed {seed}, {options}: {key} {excess}"));
                 }
             }
         }

@@ -28,6 +28,9 @@ const WAIT_MIN: SimSpan = SimSpan::from_seconds(1);
 /// of the share that fails a limit. A synchronous one with random arrivals can skip a tenth.
 const USUAL_SKIPS_MAX: f64 = 0.5 / OWN_WAITS_PARTS as f64;
 
+/// A disk that is full within this time leaves a producer's limits open. A later one is a caveat.
+const DISK_SECONDS: f64 = 3_600.0;
+
 pub(super) struct Run<'a> {
     pub(super) simulation: &'a Simulation,
     pub(super) accounts: Accounts<'a>,
@@ -204,15 +207,30 @@ impl Run<'_> {
         })
     }
 
-    /// For each lasting limit, the first backlog of its clients that is rising or unreadable.
+    /// For each lasting limit: a backlog of its clients that is rising or unreadable, or else a
+    /// disk that is about to fill.
     pub(super) fn forecasts(&self, judge: &Judge) -> impl Iterator<Item = (usize, String)> {
         let limits = judge.held_limits();
         let limits = limits.filter(|&it| judge.is_lasting(it) && judge.depends_on_outage(it));
         limits.filter_map(move |index| {
             let is_about = |client| judge.is_about(index, client, self.simulation);
             let reason = self.unreadable(&is_about);
-            Some((index, reason.or_else(|| self.rising_backlog(&is_about))?))
+            let reason = reason.or_else(|| self.rising_backlog(&is_about));
+            Some((index, reason.or_else(|| self.disk_full_soon(&is_about))?))
         })
+    }
+
+    fn disk_full_soon(&self, is_about: &dyn Fn(Peer) -> bool) -> Option<String> {
+        let mut disks = self.ending.disks.iter();
+        let disk = disks.find(|it| {
+            it.seconds_left
+                .is_some_and(|it| 0.0 < it && it < DISK_SECONDS)
+        })?;
+        let mut threats = self.ending.threats(Hazard::FillingDisk);
+        let threat = threats.find(|it| it.subject == Subject::Broker(disk.broker))?;
+        simulated(self.simulation)
+            .any(|it| is_about(Peer::Producer(it)))
+            .then(|| format!("{}; try a later --until", threat.text))
     }
 
     fn unreadable(&self, is_about: &dyn Fn(Peer) -> bool) -> Option<String> {

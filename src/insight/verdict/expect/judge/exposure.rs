@@ -7,8 +7,8 @@ use crate::insight::observation::names;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
-use crate::sim::command::{BrokerFault, Command, LinkFault};
-use crate::sim::config::{ClientConfig, Config, Peer};
+use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
+use crate::sim::config::{Config, Peer};
 use crate::sim::fact::{Disconnect, Fact, Node, Stamped};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -18,10 +18,8 @@ const PHASES_MAX: usize = 5;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Exposure {
-    /// The first disruption that could have given a producer's records this outcome.
-    first: SortedMap<(RecordOutcome, ProducerIndex), (SimTime, Disruption)>,
-    /// When the last one was.
-    last: SimTime,
+    /// The disruptions that could have given a producer's records this outcome.
+    chances: SortedMap<(RecordOutcome, ProducerIndex), Chance>,
     /// The topic that has last changed a leader. One election changes many at once.
     election: Option<(SimTime, TopicIndex)>,
     /// The connections that have broken since the last reading, and the brokers that fell silent.
@@ -30,10 +28,20 @@ pub(super) struct Exposure {
     phases: Vec<Shift>,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Chance {
+    first: SimTime,
+    /// The first of them.
+    disruption: Disruption,
+    last: SimTime,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Disruption {
     LeaderChange,
     BrokenConnection,
+    /// The producer's process died.
+    Exit,
 }
 
 /// Moves all commands from one time on.
@@ -55,7 +63,22 @@ impl Shift {
 }
 
 /// The outcomes that a client's settings do not rule out.
-fn unpromised(client: &ClientConfig, disruption: Disruption) -> Vec<RecordOutcome> {
+fn unpromised(
+    producer: ProducerIndex,
+    disruption: Disruption,
+    config: &Config,
+) -> Vec<RecordOutcome> {
+    let client = &config.producers[producer.index()].client;
+    if disruption == Disruption::Exit {
+        // Only a transaction commits a source's offsets together with their records.
+        let has_source = config.sources.iter().any(|it| it.producer == producer);
+        return match client.transactional_id() {
+            None if has_source => vec![RecordOutcome::Abandoned, RecordOutcome::Repeat],
+            _ if has_source => vec![RecordOutcome::Abandoned],
+            _ => vec![RecordOutcome::Abandoned, RecordOutcome::Unwritten],
+        };
+    }
+
     let can_lose = match client.acks() {
         Some(Acks::None) => true,
         Some(Acks::All) | None => false,
@@ -64,7 +87,7 @@ fn unpromised(client: &ClientConfig, disruption: Disruption) -> Vec<RecordOutcom
     // Without responses, a client never learns of a reason to send a batch again.
     let retries = client.retries() > 0 && client.acks() != Some(Acks::None);
     let can_repeat = retries && !client.is_idempotent();
-    let can_overtake = can_repeat && client.max_in_flight() > 1;
+    let can_overtake = can_repeat && !client.mutes_partitions();
 
     let all = [
         (RecordOutcome::AcknowledgedLoss, can_lose),
@@ -94,6 +117,10 @@ impl Exposure {
     pub(super) fn observe(&mut self, &Stamped { at, ref fact, .. }: &Stamped, config: &Config) {
         match *fact {
             Fact::CommandApplied(ref command) => {
+                use ProducerFault::{Crash, Restart};
+                if let Command::Producer(producer, Crash | Restart) = **command {
+                    self.note(at, Disruption::Exit, producer, config);
+                }
                 self.silenced
                     .extend(silenced_by(command).map(|it| (at, it)));
             }
@@ -131,15 +158,18 @@ impl Exposure {
     fn note(&mut self, at: SimTime, what: Disruption, producer: ProducerIndex, config: &Config) {
         // A script gives each call its time, so its result is no matter of chance.
         let own = config.producers.get(producer.index());
-        let Some(own) = own.filter(|it| it.script.is_empty()) else {
+        if own.is_none_or(|it| !it.script.is_empty()) {
             return;
-        };
-        for outcome in unpromised(&own.client, what) {
-            let _first = self
-                .first
-                .entry((outcome, producer))
-                .or_insert_with(|| (at, what));
-            self.last = self.last.max(at);
+        }
+        for outcome in unpromised(producer, what, config) {
+            let chance = self.chances.entry((outcome, producer)).or_insert(Chance {
+                first: at,
+                disruption: what,
+                last: at,
+            });
+            // A source is read again only after its group has rebalanced.
+            let is_late = outcome == RecordOutcome::Repeat;
+            chance.last = chance.last.max(if is_late { SimTime::NEVER } else { at });
         }
     }
 
@@ -171,47 +201,47 @@ impl Judge {
         &self.exposure.phases
     }
 
-    /// When a producer last met a disruption without the guarantee for it.
-    pub(crate) const fn last_exposure(&self) -> SimTime {
-        self.exposure.last
-    }
-
-    /// The first producer that was exposed to an outcome which this expectation limits.
-    fn exposed(
+    /// The chances of the outcomes that this expectation limits.
+    fn chances(
         &self,
         index: usize,
         simulation: &Simulation,
-    ) -> Option<(RecordOutcome, ProducerIndex, SimTime, Disruption)> {
+    ) -> impl Iterator<Item = (&(RecordOutcome, ProducerIndex), &Chance)> {
         let limited = self.limited_outcomes(index);
-        let all = self.exposure.first.iter();
-        let mut all = all.map(|(&(outcome, producer), &(at, what))| (outcome, producer, at, what));
-        all.find(|&(outcome, producer, at, _)| {
+        let all = self.exposure.chances.iter();
+        all.filter(move |&(&(outcome, producer), chance)| {
             limited.contains(&outcome)
-                && self.expectations[index].lasts_until(at)
+                && self.expectations[index].lasts_until(chance.first)
                 && self.is_about(index, Peer::Producer(producer), simulation)
         })
     }
 
-    pub(crate) fn is_exposed(&self, index: usize, simulation: &Simulation) -> bool {
-        self.exposed(index, simulation).is_some()
+    /// When a disruption could last have given a record an outcome that this expectation limits.
+    pub(crate) fn exposed_until(&self, index: usize, simulation: &Simulation) -> Option<SimTime> {
+        self.chances(index, simulation).map(|(_, it)| it.last).max()
     }
 
     /// Why only chance can have spared an expectation that allows no such record.
     pub(crate) fn missing_guarantee(&self, index: usize, run: &Simulation) -> Option<String> {
-        let exposed = self.exposed(index, run);
-        let (outcome, producer, at, what) = exposed.filter(|_| self.allows_none(index))?;
-        let disruption = match what {
+        let first = self.chances(index, run).next();
+        let (&(outcome, producer), chance) = first.filter(|_| self.allows_none(index))?;
+        let disruption = match chance.disruption {
             Disruption::LeaderChange => "a change of leader",
             Disruption::BrokenConnection => "a broken connection",
+            Disruption::Exit => "the death of its process",
         };
-        let (harm, setting) = match outcome {
-            RecordOutcome::AcknowledgedLoss => ("lose", "acks=all"),
-            RecordOutcome::Duplicate => ("duplicate", "enable.idempotence=true"),
-            _ => ("reorder", "enable.idempotence=true"),
+        let (harm, lack) = match outcome {
+            RecordOutcome::AcknowledgedLoss => ("lose", "lacks acks=all"),
+            RecordOutcome::Duplicate => ("duplicate", "lacks enable.idempotence=true"),
+            RecordOutcome::Repeat => ("repeat", "reads its source without transactions"),
+            RecordOutcome::Abandoned | RecordOutcome::Unwritten => {
+                ("abandon", "keeps them only in memory")
+            }
+            _ => ("reorder", "lacks enable.idempotence=true"),
         };
         Some(format!(
-            "{disruption}, as at {}, can {harm} records of `{}`, which lacks {setting}",
-            super::wording::time(at),
+            "{disruption}, as at {}, can {harm} records of `{}`, which {lack}",
+            super::wording::time(chance.first),
             names::shown(names::service_of(run, producer)),
         ))
     }

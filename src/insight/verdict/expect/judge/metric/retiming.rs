@@ -13,7 +13,7 @@ impl MetricState {
         self.tracks.iter().flat_map(|it| it.ids.iter().copied())
     }
 
-    /// Whether any longer run would raise its value, as it does an offset or a count of sent records.
+    /// Whether any longer run would raise its value, as it does an offset or a total.
     pub(in crate::insight::verdict::expect::judge) fn grows_with_time(&self) -> bool {
         let metric = self.tracks[0].ids[0];
         let counts_harm = !RecordOutcome::counted_by(metric.definition().name).is_empty();
