@@ -45,7 +45,9 @@ CHECKS = [
 def seconds(command: list[str]) -> tuple[float, float]:
     """The wall time and the CPU time of a check that passes."""
     start = time.monotonic()
-    child = subprocess.Popen(command, stdout=subprocess.DEVNULL)
+    child = subprocess.Popen(
+        command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    )
     _, status, usage = os.wait4(child.pid, 0)
     if status != 0:
         raise SystemExit(f"{command} did not pass")

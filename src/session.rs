@@ -117,8 +117,7 @@ pub struct Session {
     /// Requested metrics, which are sampled again after a rewind.
     tracked: Vec<Metric>,
     is_finished: bool,
-    /// Whether its limits are judged only on the run as written, as in a replay.
-    is_judged_as_written: bool,
+    judging: verdict::Judging,
     /// The longer run that has tested the limits of this finished one.
     continued: Option<Box<Self>>,
     /// For a changed lesson, the finished run of the unchanged one, once it has been played.
@@ -177,7 +176,7 @@ impl Session {
             known: Known::default(),
             tracked: Vec::new(),
             is_finished: false,
-            is_judged_as_written: false,
+            judging: verdict::Judging::Check,
             continued: None,
             unchanged: None,
             before: None,

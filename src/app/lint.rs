@@ -154,7 +154,7 @@ fn risk(kind: Risk, text: String) -> Meaning {
 impl Meaning {
     /// Adds those of the `wanted` settings that the client needs and takes, as its file would have
     /// them.
-    fn advising(mut self, wanted: &[Typical<'_>], client: Client<'_>) -> Self {
+    fn advising(self, wanted: &[Typical<'_>], client: Client<'_>) -> Self {
         let library = client.configured.library;
         let fitted = client.configured.fit(wanted).unwrap_or_default();
         let changes = fitted.iter().filter_map(|setting| {
@@ -162,7 +162,11 @@ impl Meaning {
             let key = library.key(name)?;
             Some(client.notation.change(library.component(), &key, value))
         });
-        self.changes = changes.collect();
+        self.changing(changes.collect())
+    }
+
+    fn changing(mut self, changes: Vec<Change>) -> Self {
+        self.changes = changes;
 
         let all: Vec<_> = self.changes.iter().map(instruction).collect();
         let all: Vec<_> = all.iter().map(String::as_str).collect();

@@ -11,17 +11,25 @@ use crate::insight::verdict::caveat::Caveat;
 use crate::insight::verdict::expect::judge::overruling::Ground;
 use crate::os::interrupt::Interrupted;
 
+/// How far a run's limits are tested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Judging {
+    Check,
+    /// Only on the run itself, as in a replay.
+    AsWritten,
+}
+
 impl Session {
     /// For a run whose expectations only describe it, and decide no check.
     #[doc(hidden)]
     pub const fn judge_as_written(&mut self) {
-        self.is_judged_as_written = true;
+        self.judging = Judging::AsWritten;
     }
 
     /// A copy of the run from before it is finished, if a limit may need it.
     pub(super) fn continuable(&self) -> Option<Self> {
         let judge = self.insight.judge();
-        let may_continue = !self.is_judged_as_written
+        let may_continue = self.judging == Judging::Check
             && !self.is_live()
             && self.end() <= self.now()
             && (0..judge.judgements().len()).any(|it| judge.is_lasting(it))
@@ -35,7 +43,7 @@ impl Session {
 
     /// Failures come first, because they decide more than a doubt does.
     pub(super) fn test_limits(&mut self, unfinished: Option<Self>) {
-        if self.is_judged_as_written || self.held_limits().is_empty() {
+        if self.judging == Judging::AsWritten || self.held_limits().is_empty() {
             return;
         }
         let tried = self.try_other_instants();

@@ -7,8 +7,8 @@ use super::{
     without_idempotence,
 };
 use crate::kafka::backoff::{JITTER_PERCENT, rdkafka_backoff_us};
+use crate::kafka::config::catalog::Component;
 use crate::kafka::settings::{Acks, DeliveryReports, RdkafkaProducerSettings, RequiredAcks};
-use crate::remedy::typical::Typical;
 
 /// The errors that use a retry (`rd_kafka_handle_Produce_error`).
 const COUNTED: &str = "Timeouts, lost connections and NOT_ENOUGH_REPLICAS with acks=all count; \
@@ -108,17 +108,21 @@ fn queue(settings: &RdkafkaProducerSettings, client: Client<'_>, args: &LintArgs
          drops records.",
         span(FAILOVER_MS.next_multiple_of(1_000)),
     );
-    // The defaults, or twice what a failover needs at this rate.
-    let messages = (2 * FAILOVER_MS * args.rate.value as u64 / 1_000).max(100_000);
-    let kbytes = (messages * u64::from(args.value_bytes.value) / 1_024).max(1_048_576);
-    let values = [messages, kbytes].map(|it| it.min(i32::MAX as u64).to_string());
-    let wanted = [
-        Typical::exactly("queue.buffering.max.messages", &values[0]),
-        Typical::exactly("queue.buffering.max.kbytes", &values[1]),
+    // Room for two failovers, in each limit that lacks it.
+    let needed = 2 * FAILOVER_MS.div_ceil(1_000) * args.rate.value;
+    let kbytes = (needed * u64::from(args.value_bytes.value)).div_ceil(1_024);
+    let limits = [
+        ("queue.buffering.max.messages", by_number, needed),
+        ("queue.buffering.max.kbytes", by_bytes, kbytes),
     ];
+    let short = limits.into_iter().filter(|&(_, holds, _)| holds < needed);
+    let changes = short.map(|(key, _, value)| {
+        let value = value.min(i32::MAX as u64).to_string();
+        client.notation.change(Component::Librdkafka, key, &value)
+    });
     Meaning {
         assumed: (!args.rate.is_given).then_some("--rate"),
-        ..risk(Risk::Blocking, text).advising(&wanted, client)
+        ..risk(Risk::Blocking, text).changing(changes.collect())
     }
 }
 

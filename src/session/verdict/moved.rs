@@ -27,7 +27,7 @@ const RECOVERY: SimSpan = SimSpan::from_seconds(4);
 #[derive(Clone, Copy)]
 pub(super) struct Try {
     shift: Shift,
-    /// If set, the try ends at this time unless it has harmed more records than the run.
+    /// If set, the harm until this time decides whether the try goes on.
     recovery: Option<SimTime>,
 }
 
@@ -82,21 +82,26 @@ impl Session {
             start.run_to(ACTIVITY, first - SimSpan::from_nanos(1))?;
         }
 
-        let harm = self.harm_by_chance();
-        let end = self.now();
+        // Only a try that harms more records than every earlier one is played to the end.
+        let mut worst = self.harm_by_chance();
         for group in tries.chunks(cores()) {
-            let tasks = group.iter().map(|&one| {
-                let copy = start.shifted(one.shift);
-                (
-                    one.shift,
-                    Task::start(move || copy.play_try(one, harm, end)),
-                )
+            let scouts = group.iter().map(|one| {
+                let moved = start.shifted(one.shift);
+                let scout = one.recovery.map(|it| moved.scout(it));
+                (one.shift, moved, scout)
             });
-            for (shift, task) in tasks.collect::<Vec<_>>() {
-                if task
-                    .wait()??
-                    .is_some_and(|it| self.adopt_failures(&it, shift))
-                {
+            for (shift, mut moved, scout) in scouts.collect::<Vec<_>>() {
+                if let Some(scout) = scout {
+                    let harm = scout.wait()??;
+                    let before = worst;
+                    worst = std::array::from_fn(|it| before[it].max(harm[it]));
+                    if worst == before {
+                        continue;
+                    }
+                }
+                moved.run_to(ACTIVITY, self.now())?;
+                moved.finish();
+                if self.adopt_failures(&moved, shift) {
                     return Ok(());
                 }
             }
@@ -130,26 +135,15 @@ impl Session {
         ]
     }
 
-    /// The finished run, unless it has recovered with no more than this `harm`.
-    fn play_try(
-        mut self,
-        one: Try,
-        harm: [u64; 5],
-        end: SimTime,
-    ) -> Result<Option<Self>, Interrupted> {
-        if let Some(recovery) = one.recovery {
-            let mut scout = self.clone();
-            scout.insight.reduce_to_trial();
-            scout.insight.expect(&[].into());
-            scout.run_to(ACTIVITY, recovery)?;
-            let mut pairs = scout.harm_by_chance().into_iter().zip(harm);
-            if pairs.all(|(moved, written)| moved <= written) {
-                return Ok(None);
-            }
-        }
-        self.run_to(ACTIVITY, end)?;
-        self.finish();
-        Ok(Some(self))
+    /// Finds [`Session::harm_by_chance`] at a later time, without any other analysis.
+    fn scout(&self, until: SimTime) -> Task<Result<[u64; 5], Interrupted>> {
+        let mut copy = self.clone();
+        copy.insight.reduce_to_trial();
+        copy.insight.expect(&[].into());
+        Task::start(move || {
+            copy.run_to(ACTIVITY, until)?;
+            Ok(copy.harm_by_chance())
+        })
     }
 
     /// A copy of this run, which has not reached the commands that are to move.

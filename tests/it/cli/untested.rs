@@ -110,7 +110,9 @@ fn lint_has_a_risk_for_the_settings_with_which_a_run_refuses_records() {
     for (messages, code) in [(500, 1), (5000, 0)] {
         let queue = format!("enable.idempotence=true\nqueue.buffering.max.messages={messages}\n");
         let sandbox = gate(&queue);
-        sandbox.run("lint shop.properties --rate 200", code);
+        let review = sandbox.run("lint shop.properties --rate 200", code);
+        let advice = "queue.buffering.max.messages=4800";
+        assert_eq!(review.out.contains(advice), code == 1, "{}", review.out);
         sandbox.run(crash, code);
     }
 

@@ -122,7 +122,7 @@ fn a_failed_wildcard_names_the_offending_metric() {
 fn events_match_on_their_message() {
     assert_kept(&run(
         WORKERS,
-        "timeline = [{ at = '1s', do = 'broker config 1 log.cleaner.threads=9' }]
+        "timeline = [{ at = '1s', do = 'broker config 1 log.cleaner.threads=2' }]
         expect = [
           { event = 'RecordTooLargeException', message = 'is * bytes', count.exactly = 1500 },
           { event = 'RecordTooLargeException', message = 'Expiring', count.exactly = 0 },

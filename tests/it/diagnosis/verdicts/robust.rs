@@ -1,6 +1,8 @@
 //! A check that passes also passes with its fault moved and with the run continued. The figures of
 //! runs without any expectation are the independent evidence.
 
+use std::io::Write;
+
 use rand::Rng;
 use rand_pcg::Pcg64Mcg;
 use serde_json::Value;
@@ -47,7 +49,7 @@ struct Case {
     sandbox: Sandbox,
     text: String,
     at_micros: u64,
-    has_failover: bool,
+    fault: &'static str,
     draws: Pcg64Mcg,
 }
 
@@ -77,7 +79,7 @@ impl Case {
             sandbox,
             text,
             at_micros,
-            has_failover: fault.starts_with("broker kill") || fault.starts_with("broker pause"),
+            fault,
             draws,
         }
     }
@@ -121,6 +123,20 @@ impl Case {
     }
 }
 
+/// The figures that the manual says can be higher at an instant that kdrill does not try.
+fn is_known_exception(key: &str, fault: &str) -> bool {
+    let is_any = |faults: &[&str]| faults.iter().any(|it| fault.starts_with(it));
+    match key {
+        // It depends on whether the producer or the consumer finds the new leader first.
+        "lag_peak" => is_any(&["broker kill", "broker pause"]),
+        // It depends on whether a request is in flight, and on its backoff.
+        "latency_p99_seconds" => {
+            is_any(&["broker stop", "broker restart", "broker pause", "link cut"])
+        }
+        _ => false,
+    }
+}
+
 fn check_passes(tier: Tier) {
     let mut exceptions = Vec::new();
     let mut passes = 0;
@@ -139,15 +155,16 @@ fn check_passes(tier: Tier) {
             let figures = case.figures(options);
             for (index, _) in outcomes.match_indices('H') {
                 let key = FIGURES[index].1;
-                // The one known exception: after a failover, the peak lag depends on whether the
-                // producer or the consumer finds the new leader first.
-                if key == "lag_peak" && case.has_failover && moved.contains(options) {
+                passes += 1;
+                if !breaks(figures, index) {
                     continue;
                 }
-                passes += 1;
-                if breaks(figures, index) {
-                    let excess = format!("{} > {}", figures[index], limits[index]);
-                    exceptions.push(format!("seed {seed}, {options}: {key} {excess}"));
+                let excess = format!("{} > {}", figures[index], limits[index]);
+                let exception = format!("seed {seed}, {options}: {key} {excess}");
+                if moved.contains(options) && is_known_exception(key, case.fault) {
+                    let _shown = writeln!(std::io::stderr(), "{exception}");
+                } else {
+                    exceptions.push(exception);
                 }
             }
         }

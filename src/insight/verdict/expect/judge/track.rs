@@ -172,8 +172,10 @@ impl Track {
             Reduce::Mean => seen.mean(),
             Reduce::Last => Some(seen.last),
             Reduce::Sum => Some(seen.sum),
-            Reduce::FurthestFrom(it) if it - seen.min < seen.max - it => Some(seen.max),
-            Reduce::FurthestFrom(_) => Some(seen.min),
+            Reduce::FurthestFrom(it) => {
+                let is_higher = it - seen.min < seen.max - it;
+                Some(if is_higher { seen.max } else { seen.min })
+            }
             Reduce::P99 => {
                 // Nearest rank: the smallest value that 99 % of the samples do not exceed.
                 let from_top = (seen.count / 100) as usize;
