@@ -115,8 +115,16 @@ impl Session {
         let judgements = other.insight.judgements();
         failed.retain(|&it| judgements[it].outcome == Outcome::Failed);
         for &index in &failed {
+            let mut moved = judgements[index].clone();
+            if let Some(cause) = self
+                .insight
+                .judge()
+                .missing_guarantee(index, &self.simulation)
+            {
+                moved.observed = format!("{}; {cause}", moved.observed);
+            }
             let judge = self.insight.judge_mut();
-            judge.adopt(index, &judgements[index], Ground::Moved(shift));
+            judge.adopt(index, &moved, Ground::Moved(shift));
         }
         !failed.is_empty()
     }

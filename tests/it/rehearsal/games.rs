@@ -186,13 +186,14 @@ mod slow {
 
     #[test]
     #[ignore = "a further game"]
-    fn the_costs_of_a_handover_do_not_make_a_twist_apply() {
+    fn a_usual_solution_that_ends_in_an_outage_does_not_win() {
+        // Its restart of a broker makes clients log in again, with passwords that have expired.
         Sandbox::empty()
             .run(
-                "show missing-replica --variant 9576 --twist rotated-passwords",
-                2,
+                "rehearse missing-replica --variant 9576 --twist rotated-passwords --verify",
+                0,
             )
-            .has("wins in spite of the complication");
+            .has("the usual solution fails");
     }
 
     #[test]

@@ -103,6 +103,10 @@ fn check_figures(tier: Tier) {
         if share < 1.0 || client.contains("open") {
             inside.pop();
         }
+        // At another instant, the crash loses records.
+        if client.contains("acks=1") && fault.contains("kill") {
+            outside.push(inside.remove(0));
+        }
         for (tables, verdict) in [(inside, "H"), (outside, "F")] {
             let tables: Vec<_> = tables.iter().map(String::as_str).collect();
             let expected = verdict.repeat(tables.len());

@@ -242,9 +242,9 @@ fn a_loss_that_depends_on_the_instant_fails_with_the_command_that_shows_it() {
     assert_eq!(verdicts(&lucky), "F");
 
     let lost = &replayed(&sandbox, &lucky)["totals"]["records_lost_acknowledged"];
-    let expected = format!("later: {lost} acknowledged but lost");
+    let expected = format!("later: {lost} acknowledged but lost; a change of leader");
     assert!(
-        *lost != 0 && description(&lucky).ends_with(&expected),
+        *lost != 0 && description(&lucky).contains(&expected),
         "{lost}"
     );
 }
