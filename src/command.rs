@@ -28,7 +28,6 @@ mod setting;
 mod tests;
 pub(crate) mod tools;
 pub(crate) mod units;
-pub(crate) mod unsimulated;
 mod verbs;
 pub(crate) mod words;
 

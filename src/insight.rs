@@ -235,7 +235,7 @@ impl Insight {
         for event in events {
             self.history
                 .observe(event, &self.views.partitions, &self.config);
-            self.commands.observe(event);
+            self.commands.observe(event, &self.config);
             self.evidence.observe(event);
             self.log.push(event);
             self.transactions.observe(event);

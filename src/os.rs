@@ -13,6 +13,6 @@ pub(crate) mod task;
 
 pub use console::Paint;
 pub(crate) use console::{paint_for, print_error};
-pub(crate) use content::{Content, is_scenario};
+pub(crate) use content::{Content, contents, is_scenario};
 pub(crate) use destination::{check_output, format_of, open_output, output_format, protect_inputs};
 pub(crate) use exit::Exit;

@@ -67,6 +67,8 @@ pub enum Format {
     Openmetrics,
 }
 
+crate::os::contents!(Format: Text => Text, Json => Json, Junit => Junit, Csv => Csv, Openmetrics => Text);
+
 impl Format {
     /// Whether the format contains the sampled series.
     pub const fn shows_series(self) -> bool {

@@ -47,7 +47,7 @@ pub(crate) mod verdict;
 pub(crate) mod what_if;
 
 use std::any::Any;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use crate::command::Names;
 use crate::insight::Insight;
@@ -58,6 +58,7 @@ use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::sampler::{self, TooManySeries};
 use crate::insight::observation::monitor::Monitor;
 use crate::insight::observation::real_clients::RealClients;
+use crate::insight::verdict::caveat::Caveat;
 use crate::logs::Logs;
 use crate::rehearsal::Rehearsal;
 use crate::rehearsal::narration::Narrator;
@@ -117,6 +118,8 @@ pub struct Session {
     /// Requested metrics, which are sampled again after a rewind.
     tracked: Vec<Metric>,
     is_finished: bool,
+    /// The caveats of this finished run about faults that met no record, once they are needed.
+    missed_commands: OnceLock<Vec<Caveat>>,
     judging: verdict::Judging,
     /// The longer run that has tested the limits of this finished one.
     continued: Option<Box<Self>>,
@@ -176,6 +179,7 @@ impl Session {
             known: Known::default(),
             tracked: Vec::new(),
             is_finished: false,
+            missed_commands: OnceLock::new(),
             judging: verdict::Judging::Check,
             continued: None,
             unchanged: None,
@@ -362,6 +366,7 @@ impl Session {
     pub fn finish(&mut self) {
         if !self.is_finished {
             self.is_finished = true;
+            self.missed_commands.take();
             let (conclusion, continued) = self.settled_conclusion().unzip();
             let unfinished = conclusion.is_none().then(|| self.continuable());
             let contents = self

@@ -74,6 +74,8 @@ enum Format {
     Junit,
 }
 
+crate::os::contents!(Format: Text => Text, Json => Json, Junit => Junit);
+
 impl AlertsArgs {
     /// Runs the scenarios and writes the report.
     pub(crate) fn run(&self) -> Result<Exit, Exit> {

@@ -88,6 +88,8 @@ enum Format {
     Json,
 }
 
+crate::os::contents!(Format: Text => Text, Json => Json);
+
 /// One of the two runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Side {

@@ -97,6 +97,8 @@ enum Format {
     Csv,
 }
 
+crate::os::contents!(Format: Text => Text, Json => Json, Csv => Csv);
+
 /// How many keys to list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ListedKeys {

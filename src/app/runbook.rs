@@ -103,6 +103,8 @@ enum Format {
     Junit,
 }
 
+crate::os::contents!(Format: Text => Text, Json => Json, Junit => Junit);
+
 /// The scenario that a runbook is played in.
 struct Stage {
     /// Long enough for every command, unless its end is the incident's deadline.

@@ -141,6 +141,8 @@ pub(crate) enum SweepFormat {
     Svg,
 }
 
+crate::os::contents!(SweepFormat: Text => Text, Csv => Csv, Json => Json, Svg => Svg);
+
 /// Refuses an output file that is the configuration file, or that cannot take the report.
 pub(super) fn check_output(
     (format, file): (Option<SweepFormat>, Option<&Path>),

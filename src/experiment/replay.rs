@@ -29,7 +29,6 @@ use crate::os::interrupt;
 use crate::os::task::{Task, cores};
 use crate::scenario::Scenario;
 use crate::session::faults::Fault;
-use crate::session::snapshot::Effort;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::ids::ProducerIndex;
@@ -169,7 +168,7 @@ impl<'a> Replayer<'a> {
             snapshots: Vec::new(),
             budget,
             priority: Priority::Essential,
-            cost: events(run).max(1),
+            cost: run.events().max(1),
             spent: 0,
             essential: ESSENTIAL_EVENTS,
             extra: EXTRA_EVENTS,
@@ -311,12 +310,12 @@ impl<'a> Replayer<'a> {
         let culprits = self.triage.culprits.clone();
         let variation = variation.clone();
         Ok(Task::start(move || {
-            let start = events(&session);
+            let start = session.events();
             let is_spent = exceeds(start.saturating_add(share));
             let must_stop = |it: &Session| is_spent(it) || cutoff.is_reached(it);
             let outcome = play(&mut session, end, &must_stop, &culprits, &variation);
             Played {
-                events: events(&session) - start,
+                events: session.events() - start,
                 outcome: outcome.ok(),
                 is_cut_off: cutoff.is_reached(&session),
             }
@@ -356,9 +355,9 @@ impl<'a> Replayer<'a> {
         session.reduce_to_replay();
         let stop = at - SimSpan::from_nanos(1);
         if session.now() < stop {
-            let start = events(&session);
+            let start = session.events();
             let reached = advance(&mut session, stop, &exceeds(start.saturating_add(share)));
-            self.charge(events(&session) - start);
+            self.charge(session.events() - start);
             reached?;
             if self.snapshots.len() < SNAPSHOTS_MAX {
                 self.snapshots.push(session.clone());
@@ -395,9 +394,5 @@ fn advance(
 }
 
 fn exceeds(events_max: u64) -> impl Fn(&Session) -> bool {
-    move |session| events_max < events(session)
-}
-
-fn events(session: &Session) -> u64 {
-    Effort::of(session.simulation()).events()
+    move |session| events_max < session.events()
 }

@@ -89,10 +89,11 @@ impl Insight {
         self.next_reading = SimTime::from_nanos(next);
 
         if !self.is_trial {
+            let last_command = self.history.last_time();
             self.curves
-                .read_backlogs(simulation, &self.ledger, self.history.last_time());
+                .read_backlogs(simulation, &self.ledger, last_command);
             let is_idle = || is_idle(simulation, &self.group_accounts);
-            self.commands.read(simulation.now(), is_idle);
+            self.commands.read(simulation.now(), last_command, is_idle);
         }
         self.with_judge(simulation, None, |judge, records, _| {
             judge.read_limits(records);
@@ -106,8 +107,7 @@ fn is_idle(simulation: &Simulation, groups: &[GroupAccount]) -> bool {
         let own = &simulation.config().producers[it.index()];
         own.script.is_empty()
             && own.client.transactional_id().is_none()
-            && simulation.records_waiting_since(it, SimTime::NEVER) == 0
-            && simulation.records_unsent(it).total() == 0
+            && !simulation.has_backlog(it)
     };
     let has_read = |it: &GroupAccount| it.lag.is_none_or(|lag| lag <= it.uncommitted);
     !simulation.focus().is_partial()

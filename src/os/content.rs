@@ -5,8 +5,6 @@ use std::fs::{self, Metadata};
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use clap::ValueEnum;
-
 use crate::compact::push_new;
 use crate::text::strings::listed;
 
@@ -36,20 +34,19 @@ pub(crate) enum Content {
     Toml,
 }
 
-/// A value of `--format` stands for the content of the same name, or else for text.
-impl<F: ValueEnum> From<F> for Content {
-    fn from(format: F) -> Self {
-        match format.to_possible_value().unwrap_or_default().get_name() {
-            "ansi" => Self::Ansi,
-            "json" => Self::Json,
-            "csv" => Self::Csv,
-            "junit" => Self::Junit,
-            "svg" => Self::Svg,
-            "png" => Self::Png,
-            _ => Self::Text,
+/// Declares the content of each value of a `--format`, as `VALUE => CONTENT`.
+macro_rules! contents {
+    ($format:ty: $($value:ident => $content:ident),+) => {
+        impl From<$format> for $crate::os::Content {
+            fn from(format: $format) -> Self {
+                match format {
+                    $(<$format>::$value => Self::$content,)+
+                }
+            }
         }
-    }
+    };
 }
+pub(crate) use contents;
 
 impl Content {
     /// Its own extension, and then those of the formats that it also is.

@@ -11,14 +11,17 @@ use crate::os::{Content, Exit, print_error};
 use crate::text::strings::escaped;
 
 /// The `given` format, or else the one that `output` names, or else the first.
-pub(crate) fn format_of<F: ValueEnum>(given: Option<F>, output: Option<&Path>) -> F {
+pub(crate) fn format_of<F: ValueEnum + Into<Content>>(
+    given: Option<F>,
+    output: Option<&Path>,
+) -> F {
     let all = F::value_variants();
     let is_named = |it: &&F| output.is_some_and(|path| content_of(*it).is_named_by(path));
     given.unwrap_or_else(|| all.iter().find(is_named).unwrap_or(&all[0]).clone())
 }
 
 /// [`format_of`], after [`check_output`].
-pub(crate) fn output_format<F: ValueEnum>(
+pub(crate) fn output_format<F: ValueEnum + Into<Content>>(
     given: Option<F>,
     output: Option<&Path>,
 ) -> Result<F, Exit> {
@@ -30,8 +33,8 @@ pub(crate) fn output_format<F: ValueEnum>(
     Ok(format_of(given, output))
 }
 
-fn content_of<F: ValueEnum>(format: &F) -> Content {
-    Content::from(format.clone())
+fn content_of<F: Clone + Into<Content>>(format: &F) -> Content {
+    format.clone().into()
 }
 
 /// Refuses an output as opening it would, so that a subcommand can do that before any work.

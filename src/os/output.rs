@@ -92,7 +92,7 @@ impl Destination {
     }
 
     /// The file `path`, or standard output for `-`. It is opened now, to fail before a long run.
-    pub fn file(path: &Path, content: Content) -> Result<Self, WriteError> {
+    pub(crate) fn file(path: &Path, content: Content) -> Result<Self, WriteError> {
         Ok(Self {
             target: open(path, content).map_err(|cause| WriteError::of(path, cause))?,
             name: path.display().to_string(),

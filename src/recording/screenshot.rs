@@ -37,6 +37,8 @@ pub(crate) enum Format {
     Png,
 }
 
+crate::os::contents!(Format: Txt => Text, Ansi => Ansi, Svg => Svg, Png => Png);
+
 impl Format {
     /// The contents of the file. `title` describes an SVG image for screen readers.
     pub(crate) fn render(

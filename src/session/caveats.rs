@@ -60,8 +60,10 @@ impl Session {
             return self.unsimulated_commands().collect();
         }
         let mut gaps: Vec<_> = self.refused_commands().collect();
-        gaps.extend(self.late_commands());
-        gaps.extend(self.idle_commands());
+        if self.is_finished {
+            let find = || [self.late_commands(), self.idle_commands()].concat();
+            gaps.extend_from_slice(self.missed_commands.get_or_init(find));
+        }
         gaps.extend(self.unsimulated_commands());
         // What an operator or a learner types is no fault, and has a judgement of its own.
         let has_player = self.rehearsal.is_some() || self.challenge().is_some();
@@ -100,20 +102,18 @@ impl Session {
     }
 
     fn unsimulated_commands(&self) -> impl Iterator<Item = Caveat> {
-        let faults = self.applied_faults().into_iter();
-        faults
-            .filter(|it| !self.has_refused(it))
-            .filter_map(|fault| {
-                let steps = self.resolved_commands(&fault.commands[0]);
-                let mut settings = steps
-                    .iter()
-                    .flat_map(|it| it.unsimulated(self.simulation.config()));
-                let key = settings.find(|it| it.can_limit_traffic)?.key;
-                let summary = format!("{key}, set at {}, is not simulated", short_time(fault.at));
-                let detail = "on a real cluster, it can limit or delete traffic";
-                let caveat = Caveat::new(CaveatKind::CommandNotSimulated, &summary, detail);
-                Some(caveat.decisive_from(fault.at))
-            })
+        let settings = self.insight.commands.unsimulated.iter();
+        // The end of a `--for` only restores a value.
+        let given = settings.filter(|&(&at, _)| self.is_live() || self.has_command_at(at));
+        given.map(|(&at, key)| {
+            let summary = format!("{key}, set at {}, is not simulated", short_time(at));
+            let detail = "on a real cluster, it can limit or delete traffic";
+            Caveat::new(CaveatKind::CommandNotSimulated, &summary, detail).decisive_from(at)
+        })
+    }
+
+    fn has_command_at(&self, at: SimTime) -> bool {
+        self.has_typed_at(at) || self.timeline_times().any(|it| it == at)
     }
 
     /// The caveat for a broker that has written more than any ordinary one can.
@@ -188,18 +188,19 @@ impl Session {
 
     pub(crate) fn refused_commands(&self) -> impl Iterator<Item = Caveat> {
         // The end of a `--for` is refused if another command has already ended the fault.
-        let is_given = |at| self.has_typed_at(at) || self.timeline_times().any(|it| it == at);
         let refusals = self.insight.commands.refusals.iter();
-        refusals.filter(move |it| is_given(it.at)).map(|refusal| {
-            let line = masked(&render_operation(&refusal.operation, &self.names));
-            let summary = format!("`{line}` at {} was refused", short_time(refusal.at));
-            let reason = refusal.reason.lines().next().unwrap_or_default();
-            let reason = reason.trim_end_matches('.');
-            Caveat {
-                decisive_from: (!self.is_partial(refusal)).then_some(refusal.at),
-                ..Caveat::new(CaveatKind::CommandRefused, &summary, reason)
-            }
-        })
+        refusals
+            .filter(|it| self.has_command_at(it.at))
+            .map(|refusal| {
+                let line = masked(&render_operation(&refusal.operation, &self.names));
+                let summary = format!("`{line}` at {} was refused", short_time(refusal.at));
+                let reason = refusal.reason.lines().next().unwrap_or_default();
+                let reason = reason.trim_end_matches('.');
+                Caveat {
+                    decisive_from: (!self.is_partial(refusal)).then_some(refusal.at),
+                    ..Caveat::new(CaveatKind::CommandRefused, &summary, reason)
+                }
+            })
     }
 
     /// Whether another part of the refused line took effect, as in a start of all brokers while
@@ -380,12 +381,9 @@ impl Session {
     fn is_drained(&self) -> bool {
         let simulation = &self.simulation;
         let total = self.insight.ledger().total();
-        let is_done = |it| {
-            simulation.records_waiting_since(it, SimTime::NEVER)
-                + simulation.records_unsent(it).total()
-                == 0
-        };
-        simulation.exact_producers().all(is_done)
+        !simulation
+            .exact_producers()
+            .any(|it| simulation.has_backlog(it))
             && total.abandoned() + total.acknowledged_lost + simulation.records_left_open() == 0
             && self
                 .insight

@@ -192,6 +192,11 @@ impl Snapshots {
 }
 
 impl Session {
+    /// The work of the run so far, in engine events.
+    pub(crate) fn events(&self) -> u64 {
+        Effort::of(&self.simulation).events()
+    }
+
     /// Replaces the snapshots with one of the present, which must be the start of the run.
     pub(super) fn restart_snapshots(&mut self) {
         self.snapshots = Snapshots::new(self.snapshots.memory);

@@ -77,8 +77,7 @@ impl Session {
         if tried.is_err() {
             return Some("kdrill was interrupted while it tested that".to_owned());
         }
-        // `serve` knows the settings of real clients only from their requests, and judges those.
-        let judge = Some(self.insight.judge()).filter(|_| !self.is_live())?;
+        let judge = self.insight.judge();
         // A longer run has shown what became of a backlog.
         let forecast = judge.forecast(index).filter(|_| self.continued.is_none());
         let guarantee = judge.missing_guarantee(index, &self.simulation);

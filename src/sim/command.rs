@@ -9,6 +9,7 @@ pub(crate) mod operation;
 pub(crate) mod property;
 pub(crate) mod tool;
 mod topics;
+mod unsimulated;
 
 use crate::kafka::acl::{Acl, AclFilter};
 use crate::kafka::config::catalog::Component;

@@ -5,7 +5,6 @@ use super::finding::{Finding, Severity};
 use super::report::{Played, line_with};
 use super::waiting;
 use crate::insight::measurement::accounts::simulated;
-use crate::kafka::settings::Acks;
 use crate::rehearsal::handover::{Handover, NEW_PARTITIONS_ADVICE, Standing};
 use crate::session::Session;
 use crate::sim::command::Command;
@@ -79,15 +78,10 @@ fn unsimulated(session: &Session, lines: &[Played]) -> Vec<Finding> {
 
 /// Whether a killed leader takes acknowledged records with it depends on the instant.
 fn of_kill(session: &Session, lines: &[Played], handover: &Handover) -> Option<Finding> {
-    let simulation = session.simulation();
-    let kill = handover.commands(Standing::UncleanStop).next()?;
-    let producer = simulated(simulation).find(|&it| {
-        let acks = simulation.client_settings(it).acks();
-        matches!(acks, Some(Acks::None | Acks::Leader))
-    })?;
-
-    let name = session.names().peer_name(Peer::Producer(producer));
-    let text = format!("killing a broker can lose records of {name}, which lacks `acks=all`");
+    let kill = handover.commands(Standing::UncleanStop).min()?;
+    let at = session.command_log().entries()[kill].at;
+    let judge = session.insight().judge();
+    let text = judge.chance_of_loss(at, session.simulation())?;
     Some(Finding::effect(Severity::Open, text).at(line_with(lines, kill).map(|it| it.line)))
 }
 

@@ -105,9 +105,7 @@ impl Report {
             Standing::Disruption | Standing::Unrelated if self.incident.is_some() => {
                 Some("which the incident does not require")
             }
-            Standing::WeakerForATime if part.needs_intent() => {
-                Some("and a real cluster deletes its older records meanwhile")
-            }
+            Standing::WeakerForATime => Some("so records are at risk meanwhile"),
             standing => standing.risk(),
         };
         let text = risk.map_or_else(|| part.text(), |risk| format!("{}, {risk}", part.text()));

@@ -3,7 +3,6 @@
 
 use std::process::ExitStatus;
 
-use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::observation::real_clients::TimelineStart;
 use crate::report::Expected;
 use crate::report::served::COMMAND_SUCCEEDS;
@@ -71,7 +70,6 @@ pub(super) fn add(
     for expected in all.iter_mut().filter(|_| !has_started) {
         *expected = inconclusive(&expected.name, never_started(session));
     }
-    doubt_lucky_passes(all, session);
     all.extend(
         status.map(|status| {
             Expected::new(COMMAND_SUCCEEDS, Some(status.success()), status.to_string())
@@ -111,27 +109,6 @@ pub(super) fn add(
     if session.served().is_some_and(Served::has_nothing_to_judge) {
         let observed = "all of the scenario's expectations need a simulated client".to_owned();
         all.push(inconclusive("an expectation applies", observed));
-    }
-}
-
-/// A run in real time cannot be repeated with its fault at other instants, so it cannot prove an
-/// outcome that Kafka does not promise.
-fn doubt_lucky_passes(all: &mut [Expected], session: &Session) {
-    for expectation in session.scenario().expectations.iter() {
-        let reason = match session.avoided_by_chance(expectation) {
-            None => continue,
-            Some(RecordOutcome::AcknowledgedLoss) => {
-                "acks=all, so the same fault can lose records at another instant"
-            }
-            Some(_) => {
-                "idempotence, so the same fault can duplicate or reorder records at another instant"
-            }
-        };
-        let is_passed = |it: &&mut Expected| it.name == expectation.name && it.held == Some(true);
-        for expected in all.iter_mut().filter(is_passed) {
-            let observed = format!("it held in this run, but a client lacks {reason}");
-            *expected = inconclusive(&expectation.name, observed);
-        }
     }
 }
 

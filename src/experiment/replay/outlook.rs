@@ -3,8 +3,8 @@
 //!
 //! Invariant: the outlook changes no measurement and no verdict of the run itself.
 
+use super::RUN_EVENTS_MAX;
 use super::problem::TestedProblem;
-use super::{RUN_EVENTS_MAX, events};
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::verdict::expect::judge::blind_spots;
@@ -70,14 +70,14 @@ impl Outlook {
     pub(super) fn tested(mut self, run: &Session, triage: &Triage, events_max: u64) -> Self {
         let span = horizon(run.simulation().config());
         let events_max = events_max.min(RUN_EVENTS_MAX);
-        let expected = events(run) as f64 * span.as_seconds() / run.now().as_seconds();
+        let expected = run.events() as f64 * span.as_seconds() / run.now().as_seconds();
         if !self.needs_continuation() || run.is_live() || (events_max as f64) < expected {
             return self;
         }
 
         let end = blind_spots::rounded_up(run.now() + span);
         let mut copy = run.prolonged(end);
-        let is_spent = |it: &Session| events(run) + events_max < events(it);
+        let is_spent = |it: &Session| run.events() + events_max < it.events();
         let is_done =
             |it: &Session| is_spent(it) || new_problems(run, triage, it).iter().any(has_outcome);
         let ended = copy.advance_until("continuing", end, Stride::Every(STRIDE), &is_done);
@@ -92,7 +92,7 @@ impl Continuation {
     fn of(run: &Session, triage: &Triage, copy: &Session) -> Self {
         Self {
             until: copy.now(),
-            events: events(copy) - events(run),
+            events: copy.events() - run.events(),
             problems: new_problems(run, triage, copy),
         }
     }

@@ -5,9 +5,11 @@ use std::ops::RangeInclusive;
 
 use serde::Serialize;
 
+use crate::compact::SortedMap;
 use crate::insight::measurement::accounts::READING_INTERVAL;
 use crate::sim::command::Command;
 use crate::sim::command::operation::Operation;
+use crate::sim::config::Config;
 use crate::sim::fact::{Fact, Flow, Stamped};
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -165,22 +167,29 @@ impl Refusal {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandEvidence {
     pub(crate) refusals: Vec<Refusal>,
+    /// For each time, a setting that was given then, can limit traffic and is not simulated.
+    pub(crate) unsimulated: SortedMap<SimTime, String>,
     /// When a record was last written, read, committed or harmed.
     pub(crate) last_traffic: SimTime,
     /// The periods in which no record moved or waited: the latest, and those with a command.
     lulls: Vec<RangeInclusive<SimTime>>,
-    /// When a record last waited, and when a command was last applied.
+    /// When a record last waited.
     last_wait: SimTime,
-    last_command: SimTime,
 }
 
 impl CommandEvidence {
-    pub(in crate::insight) fn observe(&mut self, event: &Stamped) {
+    pub(in crate::insight) fn observe(&mut self, event: &Stamped, config: &Config) {
         if self.refusals.len() < REFUSALS_MAX {
             self.refusals.extend(Refusal::of(event));
         }
-        if let Fact::CommandApplied(_) | Fact::OperationApplied(_) = event.fact {
-            self.last_command = event.at;
+        let steps = match &event.fact {
+            Fact::CommandApplied(command) => std::slice::from_ref(&**command),
+            Fact::OperationApplied(operation) => &operation.commands[..],
+            _ => &[],
+        };
+        let mut settings = steps.iter().flat_map(|it| it.unsimulated(config));
+        if let Some(setting) = settings.find(|it| it.can_limit_traffic) {
+            self.unsimulated.entry(event.at).or_insert(setting.key);
         }
         if let Fact::BatchFailed { .. }
         | Fact::UnassignedFailed { .. }
@@ -196,7 +205,12 @@ impl CommandEvidence {
     }
 
     /// `is_idle` is asked only if no record has moved since the last reading.
-    pub(in crate::insight) fn read(&mut self, now: SimTime, is_idle: impl FnOnce() -> bool) {
+    pub(in crate::insight) fn read(
+        &mut self,
+        now: SimTime,
+        last_command: SimTime,
+        is_idle: impl FnOnce() -> bool,
+    ) {
         if now < self.last_traffic + READING_INTERVAL {
             return;
         }
@@ -205,7 +219,6 @@ impl CommandEvidence {
             return;
         }
         let start = self.last_traffic.max(self.last_wait);
-        let last_command = self.last_command;
         self.lulls
             .pop_if(|it| *it.start() == start || last_command < *it.start());
         self.lulls.push(start..=now);

@@ -7,7 +7,7 @@ use super::harm::{Harm, Risk};
 use super::row::Scoring;
 use super::rule::Rule;
 use super::wording::Form;
-use super::{Handover, Row, Standing, Survey, code, safety, wording};
+use super::{Handover, Row, Standing, Survey, code, wording};
 use crate::compact::push_new;
 use crate::rehearsal::grade;
 use crate::rehearsal::log::Entry;
@@ -242,12 +242,9 @@ impl Builder<'_> {
                         survey.config(),
                     );
                     let text = format!("until it was restored, {text}");
-                    let row =
-                        self.add(Some(index), Standing::WeakerForATime, property.part(), text);
-                    // Restoring a retention brings back nothing that a real broker has deleted.
-                    row.require_intent_if(
-                        matches!(property, Property::Setting(_, key) if safety::is_cleanup(key)),
-                    );
+                    let needs_intent = self.rule.needs_intent(standing, property, after);
+                    self.add(Some(index), Standing::WeakerForATime, property.part(), text)
+                        .require_intent_if(needs_intent);
                 }
                 // A harmless setting that has been undone or replaced is free.
                 let is_setting = match property {

@@ -2,17 +2,14 @@
 //! clients, so that a test does not pass without testing anything.
 
 use crate::insight::observation::events::message::sentence;
-use crate::insight::observation::outcome::RecordOutcome;
 use crate::insight::observation::real_clients::Usage;
 use crate::insight::verdict::caveat::Refusal;
-use crate::insight::verdict::expect::expectation::{Check, Expectation};
 use crate::kafka::acl::ResourceType;
-use crate::kafka::settings::Acks;
 use crate::session::Session;
 use crate::sim::Simulation;
+use crate::sim::command::Command;
 use crate::sim::command::operation::meaning::{Meaning, Subject};
 use crate::sim::command::operation::{Operation, Verb};
-use crate::sim::command::{BrokerFault, Command, LinkFault};
 use crate::sim::config::Peer;
 use crate::sim::ids::{BrokerIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -103,34 +100,6 @@ impl Session {
         }
         late.map(Miss::Late).or((!has_hit).then_some(Miss::All))
     }
-
-    /// An outcome that `expectation` forbids, and that a fault could cause at another instant,
-    /// because a real client lacks the guarantee against it.
-    pub(crate) fn avoided_by_chance(&self, expectation: &Expectation) -> Option<RecordOutcome> {
-        let simulation = &self.simulation;
-        let usage = &self.real_clients()?.usage;
-        let real = simulation.external_producer()?;
-        let client = simulation.config().producers[real.index()].client.java()?;
-        let Check::No { outcomes, only } = &expectation.check else {
-            return None;
-        };
-
-        let reach = Reach { simulation, usage };
-        let steps = || self.insight.applied_commands().map(|(_, step)| step);
-        let is_possible = |outcome: &RecordOutcome| match outcome {
-            RecordOutcome::AcknowledgedLoss => {
-                client.acks == Acks::Leader && steps().any(|it| reach.deposes(it))
-            }
-            RecordOutcome::Duplicate | RecordOutcome::Reorder => {
-                !client.idempotence
-                    && client.acks != Acks::None
-                    && steps().any(|it| reach.deposes(it) || reach.disconnects(it))
-            }
-            _ => false,
-        };
-        let found = outcomes.iter().copied().find(is_possible);
-        found.filter(|_| only.is_none_or(|it| it == real))
-    }
 }
 
 struct Reach<'a> {
@@ -160,30 +129,6 @@ impl Reach<'_> {
                 .iter()
                 .any(|it| self.of_meaning(it)),
         }
-    }
-
-    /// Whether a step takes a broker out of service that the clients have sent requests to.
-    fn deposes(&self, command: &Command) -> bool {
-        use BrokerFault::{Fence, Kill, Pause, Stop};
-        match command {
-            Command::Broker(broker, Kill { .. } | Stop | Pause | Fence)
-            | Command::RestartBroker(broker)
-            | Command::RestartInTurn(broker) => self.usage.brokers.contains(broker),
-            _ => false,
-        }
-    }
-
-    /// Whether a step can keep a response from the clients.
-    fn disconnects(&self, command: &Command) -> bool {
-        let is_client = |it: &Peer| matches!(it, Peer::Producer(_) | Peer::Any);
-        let breaks = match command {
-            Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse | LinkFault::Reset) => {
-                is_client(a) || is_client(b)
-            }
-            Command::SwallowResponses { .. } => true,
-            _ => false,
-        };
-        breaks && self.of_step(command)
     }
 
     /// Whether the clients have sent requests to a broker, or would have if they had reached it.

@@ -12,7 +12,6 @@ use crate::os::interrupt::{self, Interrupted};
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
 use crate::session::faults::{self, Fault, Remainder};
-use crate::session::snapshot::Effort;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -157,10 +156,6 @@ impl Session {
             }
         }
         Ok(())
-    }
-
-    fn events(&self) -> u64 {
-        Effort::of(&self.simulation).events()
     }
 
     /// The brokers that a roll has yet to stop, and the partitions that are moving.

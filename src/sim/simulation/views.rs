@@ -78,6 +78,12 @@ impl Simulation {
         self.producers[producer.index()].records_waiting_since(time)
     }
 
+    /// Whether records wait in a producer's client or application.
+    pub(crate) fn has_backlog(&self, producer: ProducerIndex) -> bool {
+        self.records_waiting_since(producer, SimTime::NEVER) > 0
+            || self.records_unsent(producer).total() > 0
+    }
+
     /// A snapshot of one consumer.
     pub fn consumer(&self, consumer: ConsumerIndex) -> ConsumerView {
         self.consumers[consumer.index()].view(self.now)

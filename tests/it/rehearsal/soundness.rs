@@ -103,17 +103,18 @@ fn an_intention_covers_only_its_own_line_and_no_outage() {
 }
 
 #[test]
-fn a_restored_setting_passes_unless_it_has_deleted_records_meanwhile() {
+fn a_weakening_needs_intent_even_if_it_is_restored() {
     let for_a_time = |key: &str, value: &str| {
         format!("{TOPIC} --add-config {key}={value}\nsleep 30\n{TOPIC} --delete-config {key}")
     };
     let unclean = for_a_time("unclean.leader.election.enable", "true");
-    runbook("", &unclean, "", 0);
-    runbook("", &unclean, "--strict", 1);
+    runbook("", &unclean, "", 1);
+    let intended = unclean.replacen('\n', &format!(" {INTENDED}\n"), 1);
+    runbook("", &intended, "--strict", 0);
 
     // The run holds no record that is an hour old.
     let report = runbook("", &for_a_time("retention.ms", "3600000"), "", 1);
-    assert_reason(&report, "deletes its older records");
+    assert_reason(&report, "at risk meanwhile");
     runbook("", &for_a_time("retention.ms", "-1"), "--strict", 0);
 }
 
@@ -159,12 +160,14 @@ fn an_unsimulated_setting_is_open_only_if_it_can_limit_traffic() {
 }
 
 #[test]
-fn killing_a_broker_is_open_if_a_producer_lacks_acks_all() {
-    // A follower's death loses nothing in this run, but the runbook does not choose a follower.
-    let lines = "ssh kafka-3 pkill -9 -f kafka.Kafka; broker start 3";
-    runbook("", lines, "", 0);
-    let report = runbook("", lines, "--set acks=1", 3);
-    assert_reason(&report, "lacks `acks=all`");
+fn killing_a_leader_is_open_if_its_producer_lacks_acks_all() {
+    let kill = |id| format!("ssh kafka-{id} pkill -9 -f kafka.Kafka; broker start {id}");
+    let patient = "--set delivery.timeout.ms=60000";
+    runbook("", &kill(1), patient, 0);
+    let report = runbook("", &kill(1), &format!("{patient} --set acks=1"), 3);
+    assert_reason(&report, "lacks acks=all");
+    // As in a check, a follower's death risks no record.
+    runbook("", &kill(3), "--set acks=1", 0);
 }
 
 #[test]

@@ -165,6 +165,8 @@ pub(crate) struct Definition {
     pub(crate) unit: MetricUnit,
     /// Declared for the metrics of clients, and for the counters of producers.
     pub(crate) kind: Option<MetricKind>,
+    /// Whether it is a broker's count, or the position or size of a log.
+    grows: bool,
     pub(crate) description: &'static str,
     pub(crate) prometheus: String,
     /// Labels that distinguish it from other metrics with the same Prometheus name.
@@ -189,6 +191,7 @@ impl Definition {
             name,
             unit,
             kind: None,
+            grows: false,
             description,
             prometheus: scope.prometheus_name(name),
             labels: Vec::new(),
@@ -306,6 +309,7 @@ const fn is_equal(one: &[u8], other: &[u8]) -> bool {
 struct Reader<V> {
     read: Read<V>,
     kind: Option<MetricKind>,
+    grows: bool,
     percentile: Option<Percentile>,
     derivation: Derivation,
     origin: Origin,
@@ -327,6 +331,14 @@ const fn total<V>(read: Read<V>) -> Reader<V> {
     }
 }
 
+/// For a metric that healthy traffic keeps raising.
+const fn growing<V>(reader: Reader<V>) -> Reader<V> {
+    Reader {
+        grows: true,
+        ..reader
+    }
+}
+
 /// The metric is the rate of the counter that `read` returns.
 const fn rate<V>(read: Read<V>) -> Reader<V> {
     derived(Derivation::PerSecond, read)
@@ -336,6 +348,7 @@ const fn derived<V>(derivation: Derivation, read: Read<V>) -> Reader<V> {
     Reader {
         read,
         kind: None,
+        grows: false,
         percentile: None,
         derivation,
         origin: Origin::Other,
@@ -375,7 +388,7 @@ const fn gauge<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
 
 /// The `Count` of an `MBean`.
 const fn count<V>(bean: &'static str, read: Read<V>) -> Reader<V> {
-    attribute(bean, Attribute::Count, read)
+    growing(attribute(bean, Attribute::Count, read))
 }
 
 /// Like [`gauge`], and always served at `/metrics`.
@@ -413,6 +426,7 @@ fn define<V: 'static>(
         let Reader {
             read,
             kind,
+            grows,
             percentile,
             derivation,
             origin,
@@ -430,6 +444,7 @@ fn define<V: 'static>(
             is_served: is_served || default.is_served,
             needs: entry.needs,
             kind,
+            grows,
             percentile,
             derivation,
             ..default

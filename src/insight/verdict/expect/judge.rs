@@ -252,9 +252,7 @@ impl Judge {
                 self.limit.get_or_insert((stamped.at, limit));
             }
             self.liveness.observe(stamped);
-            if !self.expectations.is_empty() {
-                self.exposure.observe(stamped, config);
-            }
+            self.exposure.observe(stamped, config);
         }
         for ((expectation, state), judgement) in self.each() {
             let (State::Event(state), Check::Event(check)) = (state, &expectation.check) else {
@@ -404,6 +402,7 @@ impl Judge {
     pub(crate) fn finish(&mut self, records: Records<'_>, monitor: &Monitor, ending: &Ending) {
         let simulation = records.simulation;
         let now = simulation.now();
+        self.exposure.read(simulation);
 
         for ((expectation, state), judgement) in self.each() {
             let is_over = simulation.end().max(expectation.end) <= now;

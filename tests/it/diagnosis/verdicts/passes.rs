@@ -81,10 +81,11 @@ fn a_count_that_grows_in_any_longer_run_describes_the_run_as_written() {
     let tables = [
         "metric = 'producer.shop.record-send-total', below = 1000",
         "metric = 'producer.shop.record-error-total', equals = 0",
+        "metric = 'topic.orders.0.kdrill-high-watermark', below = 1000",
     ];
     let judged = |fault, options| verdicts(&report(&shop(&[fault], &tables), options));
-    assert_eq!(judged("5s link delay shop * 2ms", SASL), "HH");
-    assert_eq!(judged(EXPIRY, &format!("{SASL} {REAUTH}")), "HF");
+    assert_eq!(judged("5s link delay shop * 2ms", SASL), "HHH");
+    assert_eq!(judged(EXPIRY, &format!("{SASL} {REAUTH}")), "HFH");
 }
 
 #[test]

@@ -2,7 +2,8 @@
 
 use super::server::is_under_replicated;
 use super::{
-    Attribute, attribute, count, gauge, jmx, millis, rate, renamed, served, served_gauge, value,
+    Attribute, attribute, count, gauge, growing, jmx, millis, rate, renamed, served, served_gauge,
+    value,
 };
 use crate::insight::observation::metrics::reading::{Reading, Spread, of_topic};
 use crate::sim::ids::TopicIndex;
@@ -53,13 +54,13 @@ table! {
         => value(|run, it| Some(millis(run.simulation.handlers(it.index).queue_time)));
     "kdrill-disk-used-bytes" Bytes
         "Bytes in the log directory, including `disk-used` and the file of `disk full`."
-        => value(|run, it| Some(run.simulation.volume_used(it.index) as f64));
+        => growing(value(|run, it| Some(run.simulation.volume_used(it.index) as f64)));
     "kdrill-disk-used-ratio" Ratio
         "Share of `disk-size` in use."
-        => value(|run, it| {
+        => growing(value(|run, it| {
             let size = run.simulation.disk_size(it.index)?;
             Some(run.simulation.volume_used(it.index) as f64 / size as f64)
-        });
+        }));
     "kdrill-disk-busy-seconds" Seconds
         "Total time that the disk has spent writing; at 1 GB/s if it has no limit."
         => value(|run, it| Some(run.simulation.disk_busy_time(it.index).as_seconds()));
@@ -270,13 +271,13 @@ table! {
         => value(|_, it| Some(it.queued_bytes as f64));
     "LogStartOffset" Count
         "First retained offset."
-        => jmx("kafka_log_log_logstartoffset", |_, it| Some(it.log_start_offset as f64));
+        => growing(jmx("kafka_log_log_logstartoffset", |_, it| Some(it.log_start_offset as f64)));
     "LogEndOffset" Count
         "Next offset that the leader will write."
-        => jmx("kafka_log_log_logendoffset", |_, it| Some(it.log_end_offset as f64));
+        => growing(jmx("kafka_log_log_logendoffset", |_, it| Some(it.log_end_offset as f64)));
     "kdrill-high-watermark" Count
         "High watermark: the first offset that consumers cannot read yet."
-        => value(|_, it| Some(it.high_watermark as f64));
+        => growing(value(|_, it| Some(it.high_watermark as f64)));
     "kdrill-lag" Records
         "Largest lag of any consumer group in the partition."
         => value(|run, it| {
@@ -297,7 +298,7 @@ table! {
         => value(|_, it| Some(it.records_kept as f64));
     "kdrill-last-stable-offset" Count
         "Last stable offset (LSO): the first offset that read_committed consumers cannot read."
-        => served(|_, it| Some(it.last_stable_offset as f64));
+        => growing(served(|_, it| Some(it.last_stable_offset as f64)));
     "LastStableOffsetLag" Count
         "High watermark minus last stable offset."
         => jmx("kafka_cluster_partition_laststableoffsetlag", |_, it| {

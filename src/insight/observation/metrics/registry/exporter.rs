@@ -4,7 +4,7 @@
 //! It has no offsets for a partition whose leader is down, or for a group whose coordinator is
 //! down.
 
-use super::exported;
+use super::{exported, growing};
 use crate::insight::observation::metrics::reading::Reading;
 use crate::sim::ids::{GroupIndex, TopicIndex, TopicPartition};
 use crate::sim::view::{GroupPartitionView, GroupView, PartitionView};
@@ -23,14 +23,14 @@ table! {
     PARTITION: PartitionView;
     "current_offset" Count
         "High watermark, while the leader responds."
-        => exported("kafka_topic_partition_current_offset", |run, it| {
+        => growing(exported("kafka_topic_partition_current_offset", |run, it| {
             is_led(run, it).then_some(it.high_watermark as f64)
-        });
+        }));
     "oldest_offset" Count
         "First retained offset, while the leader responds."
-        => exported("kafka_topic_partition_oldest_offset", |run, it| {
+        => growing(exported("kafka_topic_partition_oldest_offset", |run, it| {
             is_led(run, it).then_some(it.log_start_offset as f64)
-        });
+        }));
     "leader" Count
         "The leader's broker ID."
         => exported("kafka_topic_partition_leader", |run, it| {
@@ -71,9 +71,9 @@ table! {
     GROUP_TOPIC: (GroupIndex, TopicIndex);
     "current_offset_sum" Count
         "Sum of `current_offset` over the topic's partitions."
-        => exported("kafka_consumergroup_current_offset_sum", |run, &(group, topic)| {
+        => growing(exported("kafka_consumergroup_current_offset_sum", |run, &(group, topic)| {
             Some(consumed(run, group, topic)?.iter().map(offset).sum())
-        });
+        }));
     "lag_sum" Records
         "Sum of `lag` over the partitions with a committed offset."
         => exported("kafka_consumergroup_lag_sum", |run, &(group, topic)| {
@@ -86,9 +86,9 @@ table! {
     GROUP_PARTITION: (GroupIndex, TopicPartition);
     "current_offset" Count
         "Committed offset, or -1; absent until the group commits in the topic."
-        => exported("kafka_consumergroup_current_offset", |run, &(group, name)| {
+        => growing(exported("kafka_consumergroup_current_offset", |run, &(group, name)| {
             numbered(consumed(run, group, name.topic)?, name).map(offset)
-        });
+        }));
     "lag" Records
         "High watermark minus committed offset, or -1; absent while the leader is down."
         => exported("kafka_consumergroup_lag", |run, &(group, name)| {

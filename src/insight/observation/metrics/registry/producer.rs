@@ -270,11 +270,7 @@ impl Metric {
 
     /// Whether it is a count, or the position or size of a log.
     pub(crate) fn accumulates(self) -> bool {
-        let name = self.definition().name;
-        self.is_count()
-            || matches!(name, "Size" | "HighWatermark")
-            || name.ends_with("Offset")
-            || name.starts_with("kdrill-disk-used")
+        self.is_count() || self.definition().grows
     }
 
     /// Whether it is the Java client's own measure of its waits for `buffer.memory`.

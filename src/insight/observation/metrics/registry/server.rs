@@ -1,7 +1,8 @@
 //! The metric registry's tables for broker requests, topics, quotas, replicas and the controller.
 
 use super::{
-    Attribute, Definition, MetricUnit, Origin, Scope, cluster, count, define, gauge, rate, renamed,
+    Attribute, Definition, MetricUnit, Origin, Scope, cluster, count, define, gauge, growing, rate,
+    renamed,
 };
 use crate::insight::observation::metrics::reading::Reading;
 use crate::insight::observation::metrics::subject::Subject;
@@ -90,7 +91,7 @@ table! {
         });
     "Size" Bytes
         "Size of the replica's log."
-        => gauge("log_Log_Size", |run, it| Some(run.simulation.replica_bytes(it) as f64));
+        => growing(gauge("log_Log_Size", |run, it| Some(run.simulation.replica_bytes(it) as f64)));
     "InSyncReplicasCount" Count
         "Size of the ISR at the leader; 0 at followers."
         => renamed("cluster_Partition_InSyncReplicasCount", |_, it| {
@@ -103,10 +104,10 @@ table! {
         });
     "LogStartOffset" Count
         "First retained offset."
-        => renamed("log_Log_LogStartOffset", |_, it| Some(it.start_offset as f64));
+        => growing(renamed("log_Log_LogStartOffset", |_, it| Some(it.start_offset as f64)));
     "LogEndOffset" Count
         "Next offset that the replica will write."
-        => renamed("log_Log_LogEndOffset", |_, it| Some(it.end_offset as f64));
+        => growing(renamed("log_Log_LogEndOffset", |_, it| Some(it.end_offset as f64)));
 }
 
 table! {

@@ -1,8 +1,9 @@
 //! Notes where a run could have gone differently with its fault at another instant: producers that
 //! met a disruption without the guarantee for it, and brokers that fell silent between heartbeats.
+//! Checks, runbooks and real clients share this rule.
 
 use super::Judge;
-use crate::compact::SortedMap;
+use crate::compact::{SortedMap, push_new};
 use crate::insight::observation::names;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::settings::Acks;
@@ -20,10 +21,11 @@ const PHASES_MAX: usize = 5;
 pub(super) struct Exposure {
     /// The disruptions that could have given a producer's records this outcome.
     chances: SortedMap<(RecordOutcome, ProducerIndex), Chance>,
-    /// The topic that has last changed a leader. One election changes many at once.
-    election: Option<(SimTime, TopicIndex)>,
-    /// The connections that have broken since the last reading, and the brokers that fell silent.
+    /// Since the last reading: the topics that have changed a leader, the connections that have
+    /// broken, and the brokers that were killed or fell silent.
+    elections: Vec<(SimTime, TopicIndex)>,
     broken: Vec<(SimTime, ProducerIndex, BrokerIndex)>,
+    killed: Vec<(SimTime, BrokerIndex)>,
     silenced: Vec<(SimTime, BrokerIndex)>,
     phases: Vec<Shift>,
 }
@@ -70,6 +72,10 @@ fn unpromised(
 ) -> Vec<RecordOutcome> {
     let client = &config.producers[producer.index()].client;
     if disruption == Disruption::Exit {
+        // A real application may keep its records elsewhere too.
+        if config.external == Some(producer) {
+            return Vec::new();
+        }
         // Only a transaction commits a source's offsets together with their records.
         let has_source = config.sources.iter().any(|it| it.producer == producer);
         return match client.transactional_id() {
@@ -113,6 +119,38 @@ fn silenced_by(command: &Command) -> Option<BrokerIndex> {
     }
 }
 
+/// The brokers whose responses a command can keep from the real clients. Their timeouts and
+/// reconnections are not facts of the run.
+fn cut_off(command: &Command, real: ProducerIndex, config: &Config) -> Vec<BrokerIndex> {
+    let is_client = |it| it == Peer::Any || it == Peer::Producer(real);
+    let is_cut_off = |&broker: &BrokerIndex| {
+        let is_broker = |it| it == Peer::Any || it == Peer::Broker(broker);
+        match *command {
+            Command::Link(a, b, LinkFault::Cut | LinkFault::Refuse | LinkFault::Reset) => {
+                is_client(a) && is_broker(b) || is_client(b) && is_broker(a)
+            }
+            Command::Broker(
+                it,
+                BrokerFault::Kill { .. } | BrokerFault::Stop | BrokerFault::Pause,
+            )
+            | Command::SwallowResponses { broker: it, .. } => it == broker,
+            _ => false,
+        }
+    };
+    config.broker_indices().filter(is_cut_off).collect()
+}
+
+/// The topics that a producer writes to.
+fn topics(producer: ProducerIndex, simulation: &Simulation) -> Vec<TopicIndex> {
+    let config = simulation.config();
+    if config.external == Some(producer) {
+        let all = config.topic_indices();
+        return all.filter(|&it| simulation.has_real_records(it)).collect();
+    }
+    let loads = config.producers[producer.index()].loads.iter();
+    loads.map(|it| it.topic).collect()
+}
+
 impl Exposure {
     pub(super) fn observe(&mut self, &Stamped { at, ref fact, .. }: &Stamped, config: &Config) {
         match *fact {
@@ -121,8 +159,15 @@ impl Exposure {
                 if let Command::Producer(producer, Crash | Restart) = **command {
                     self.note(at, Disruption::Exit, producer, config);
                 }
+                if let Command::Broker(broker, BrokerFault::Kill { .. }) = **command {
+                    self.killed.push((at, broker));
+                }
                 self.silenced
                     .extend(silenced_by(command).map(|it| (at, it)));
+                if let Some(real) = config.external {
+                    let brokers = cut_off(command, real, config).into_iter();
+                    self.broken.extend(brokers.map(|it| (at, real, it)));
+                }
             }
             Fact::Disconnected {
                 producer,
@@ -134,22 +179,21 @@ impl Exposure {
                 leader: Some(_),
                 epoch: 1..,
                 ..
-            } => self.note_election(at, partition.name().topic, config),
+            } => push_new(&mut self.elections, (at, partition.name().topic)),
             _ => {}
         }
     }
 
-    fn note_election(&mut self, at: SimTime, topic: TopicIndex, config: &Config) {
+    fn note_election(&mut self, at: SimTime, topic: TopicIndex, simulation: &Simulation) {
+        let config = simulation.config();
         // The only replica of a partition has no successor that could lack its records.
         let existing = config.topics.get(topic.index()).map(|it| &it.existing);
         let mut existing = existing.into_iter().flatten();
-        let is_replicated = existing.all(|it| it.replicas.iter().any(|it| it.len() > 1));
-        if self.election.replace((at, topic)) == Some((at, topic)) || !is_replicated {
+        if !existing.all(|it| it.replicas.iter().any(|it| it.len() > 1)) {
             return;
         }
         for producer in config.focus.producers(config) {
-            let mut loads = config.producers[producer.index()].loads.iter();
-            if loads.any(|it| it.topic == topic) {
+            if topics(producer, simulation).contains(&topic) {
                 self.note(at, Disruption::LeaderChange, producer, config);
             }
         }
@@ -177,11 +221,21 @@ impl Exposure {
     pub(super) fn read(&mut self, simulation: &Simulation) {
         let config = simulation.config();
         for (at, producer, broker) in std::mem::take(&mut self.broken) {
-            let own = &config.producers[producer.index()];
-            let mut topics = own.loads.iter().map(|it| it.topic);
-            if !own.client.is_idempotent() && topics.any(|it| simulation.leads_in(broker, it)) {
+            let leads = |it| simulation.leads_in(broker, it);
+            if !config.producers[producer.index()].client.is_idempotent()
+                && topics(producer, simulation).into_iter().any(leads)
+            {
                 self.note(at, Disruption::BrokenConnection, producer, config);
             }
+        }
+        // The run may end before the election that a kill makes certain.
+        for (at, broker) in std::mem::take(&mut self.killed) {
+            let led = config.topic_indices();
+            let led = led.filter(|&it| simulation.leads_in(broker, it));
+            self.elections.extend(led.map(|it| (at, it)));
+        }
+        for (at, topic) in std::mem::take(&mut self.elections) {
+            self.note_election(at, topic, simulation);
         }
         for (from, broker) in std::mem::take(&mut self.silenced) {
             let by = simulation.until_heartbeat(broker, from);
@@ -224,8 +278,27 @@ impl Judge {
     /// Why only chance can have spared an expectation that allows no such record.
     pub(crate) fn missing_guarantee(&self, index: usize, run: &Simulation) -> Option<String> {
         let first = self.chances(index, run).next();
-        let (&(outcome, producer), chance) = first.filter(|_| self.allows_none(index))?;
-        let disruption = match chance.disruption {
+        let (&key, chance) = first.filter(|_| self.allows_none(index))?;
+        Some(chance.describe(key, run))
+    }
+
+    /// Why only chance can have kept acknowledged records from being lost at `since` or later.
+    pub(crate) fn chance_of_loss(&self, since: SimTime, run: &Simulation) -> Option<String> {
+        let mut all = self.exposure.chances.iter();
+        let (&key, chance) = all.find(|((outcome, _), chance)| {
+            *outcome == RecordOutcome::AcknowledgedLoss && since <= chance.last
+        })?;
+        Some(chance.describe(key, run))
+    }
+}
+
+impl Chance {
+    fn describe(
+        &self,
+        (outcome, producer): (RecordOutcome, ProducerIndex),
+        run: &Simulation,
+    ) -> String {
+        let disruption = match self.disruption {
             Disruption::LeaderChange => "a change of leader",
             Disruption::BrokenConnection => "a broken connection",
             Disruption::Exit => "the death of its process",
@@ -239,10 +312,10 @@ impl Judge {
             }
             _ => ("reorder", "lacks enable.idempotence=true"),
         };
-        Some(format!(
+        format!(
             "{disruption}, as at {}, can {harm} records of `{}`, which {lack}",
-            super::wording::time(chance.first),
+            super::wording::time(self.first),
             names::shown(names::service_of(run, producer)),
-        ))
+        )
     }
 }

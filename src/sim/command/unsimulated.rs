@@ -30,6 +30,9 @@ impl Command {
             Self::StoreQuota(_, key, Some(_)) => vec![(*key).to_owned()],
             _ => self.unsimulated_keys(config).into_iter().cloned().collect(),
         };
+        if keys.is_empty() {
+            return Vec::new();
+        }
         for assignment in self.effects(config).assignments {
             if let (Property::Setting(_, key), Value::Unset) =
                 (assignment.property, assignment.value)
