@@ -9,6 +9,7 @@ mod builtins;
 mod clock;
 mod condition;
 mod expand;
+mod fields;
 mod files;
 mod filters;
 mod host;
@@ -17,17 +18,20 @@ pub(crate) mod intent;
 mod machine;
 mod nesting;
 mod options;
+mod process;
 mod redirect;
+mod scope;
 mod support;
+mod switches;
 mod tool;
+mod variables;
 pub(crate) mod work;
 mod wrappers;
+mod xargs;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-
-use brush_parser::ast::CompoundCommand;
 
 use crate::command::{Names, Problem, Reply};
 use crate::compact::SortedMap;
@@ -41,9 +45,11 @@ use crate::sim::fact::log_event::Process;
 use crate::sim::ids::BrokerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use machine::Machine;
+use scope::{Scope, Variable};
 
 pub(crate) use builtins::complete;
 pub(crate) use expand::is_name;
+pub(crate) use switches::Switches;
 
 /// The most bytes in any output, pipe or variable, and in all written files together.
 const TEXT_BYTES_MAX: usize = 8 << 20;
@@ -130,41 +136,15 @@ pub(crate) enum Halt {
     Limit,
 }
 
-/// The options of `set` that change the control flow.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Switches {
-    exits_on_error: bool,
-    is_pipefail: bool,
-}
-
-impl Switches {
-    /// Applies the arguments of `set`. Other options are ignored.
-    fn set(&mut self, arguments: &[String]) {
-        let mut is_on = false;
-        for word in arguments {
-            let letters = word.strip_prefix(['-', '+']);
-            if letters.is_some() {
-                is_on = word.starts_with('-');
-            }
-
-            if word == "errexit" || letters.is_some_and(|it| it.contains('e')) {
-                self.exits_on_error = is_on;
-            } else if word == "pipefail" {
-                self.is_pipefail = is_on;
-            }
-        }
-    }
-}
-
 /// The shell state that persists between inputs. Rewinding the run does not change it.
 #[derive(Clone, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct State {
     hosts: Vec<(String, String)>,
     pub(crate) host: Option<String>,
-    variables: SortedMap<String, Arc<str>>,
-    aliases: SortedMap<String, String>,
-    functions: SortedMap<String, Arc<CompoundCommand>>,
+    scope: Scope,
+    /// What the scenario declares, and every login on every host therefore has.
+    site: Scope,
     /// In-memory files, written by redirection.
     files: SortedMap<String, Arc<str>>,
     /// Where real files may be read.
@@ -208,19 +188,23 @@ impl State {
         // A variable whose secrets cannot be masked stays unset.
         let variables = profile.variables.iter().filter_map(|(name, value)| {
             secrets.learn_variable(name, value).ok()?;
-            Some((name.clone(), value.as_str().into()))
+            Some((name.clone(), Variable::exported(value)))
         });
-        let variables = variables.collect();
+        let mut site = Scope::default();
+        site.variables = variables.collect();
         let mut aliases = profile.aliases.clone();
         aliases.retain(|(_, value)| secrets.learn(value, Syntax::Command).is_ok());
+        site.aliases = aliases.into_iter().collect();
+        let mut scope = site.clone();
+        scope.start_shell(SimTime::ZERO);
         let folder = scenario_file
             .filter(|it| !crate::os::input::is_inherited(it))
             .and_then(Path::parent);
         Self {
             hosts: profile.hosts.clone(),
             host: profile.host.clone(),
-            variables,
-            aliases: aliases.into_iter().collect(),
+            scope,
+            site,
             secrets,
             folders: folder.map(Path::to_owned).into_iter().collect(),
             ..Self::default()
@@ -228,7 +212,7 @@ impl State {
     }
 
     pub(crate) fn defines(&self, name: &str) -> bool {
-        self.aliases.contains_key(name) || self.functions.contains_key(name)
+        self.scope.aliases.contains_key(name) || self.scope.functions.contains_key(name)
     }
 
     /// Runs one complete input. It ends the current watch.

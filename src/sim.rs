@@ -39,7 +39,7 @@ pub mod view;
 pub(crate) mod workload;
 
 #[doc(hidden)]
-pub(crate) use cluster::RETENTION_DELAY;
+pub(crate) use cluster::{RETENTION_DELAY, RackList};
 pub(crate) use producer::long_queue::LongQueue;
 pub(crate) use runtime::cache;
 pub(crate) use runtime::output::Cuts;

@@ -94,11 +94,11 @@ struct Connection {
 }
 
 struct Pending {
-    id: RequestId,
+    /// Its requests in the engine, each with its response once that has come.
+    parts: Vec<(RequestId, Option<Request>)>,
     accepted: Accepted,
     /// Holds its share of the socket buffer.
     frame: Frame,
-    response: Option<Box<Request>>,
 }
 
 impl Server {
@@ -225,7 +225,7 @@ impl Server {
         let _reached = session.advance_live(self.now(), EVENTS_PER_STEP);
         for event in session.live().take_external_events() {
             match event {
-                ExternalEvent::Response(id, request) => self.on_response(session, id, request),
+                ExternalEvent::Response(id, request) => self.on_response(session, id, *request),
                 ExternalEvent::Closed(channel) => {
                     if let Some(number) = self.numbers.remove(&channel.generation) {
                         self.connections.remove(&number);
@@ -278,23 +278,27 @@ impl Server {
         let bytes = std::mem::take(&mut frame.bytes);
         let size = bytes.len() as u32 + 4;
         let mut context = Context::new(session, &mut self.shared, connection.broker, number);
-        let (request, accepted) = apis::accept(&mut context, bytes)?;
-        if let Some(real) = session.real_clients_mut() {
-            note_usage(&mut real.usage, &request, connection.broker);
-        }
-        if let Some(traffic) = &mut self.shared.traffic {
-            traffic.note_request(&request, session.simulation());
-        }
+        let (requests, accepted) = apis::accept(&mut context, bytes)?;
+        let size = size.div_ceil(requests.len() as u32);
+        let parts = requests.into_iter().map(|request| {
+            if let Some(real) = session.real_clients_mut() {
+                note_usage(&mut real.usage, &request, connection.broker);
+            }
+            if let Some(traffic) = &mut self.shared.traffic {
+                traffic.note_request(&request, session.simulation());
+            }
+            (session.live().send_request(channel, request, size), None)
+        });
+        let parts = parts.collect();
         connection.pending.push_back(Pending {
-            id: session.live().send_request(channel, request, size),
+            parts,
             accepted,
             frame,
-            response: None,
         });
         Ok(())
     }
 
-    fn on_response(&mut self, session: &mut Session, id: RequestId, request: Box<Request>) {
+    fn on_response(&mut self, session: &mut Session, id: RequestId, request: Request) {
         let Some(&number) = self.numbers.get(&request.channel.generation) else {
             return;
         };
@@ -304,17 +308,17 @@ impl Server {
         if let Some(real) = session.real_clients_mut() {
             real.usage.was_throttled |= request.throttle_ms > 0;
         }
-        if let Some(pending) = connection.pending.iter_mut().find(|it| it.id == id) {
-            pending.response = Some(request);
+        let mut parts = connection.pending.iter_mut().flat_map(|it| &mut it.parts);
+        if let Some((_, response)) = parts.find(|it| it.0 == id && it.1.is_none()) {
+            *response = Some(request);
         }
-        while let Some(request) = connection
-            .pending
-            .front_mut()
-            .and_then(|it| it.response.take())
+        let is_complete = |it: &Pending| it.parts.iter().all(|it| it.1.is_some());
+        while connection.pending.front().is_some_and(is_complete)
             && let Some(pending) = connection.pending.pop_front()
         {
             let mut context = Context::new(session, &mut self.shared, connection.broker, number);
-            match pending.accepted.respond(&mut context, *request) {
+            let requests = pending.parts.into_iter().filter_map(|it| it.1).collect();
+            match pending.accepted.respond(&mut context, requests) {
                 Ok(Some(bytes)) => connection.writer.write(pending.frame.with(bytes)),
                 Ok(None) => {}
                 Err(problem) => return self.close(session, number, Some(problem)),

@@ -101,7 +101,9 @@ impl Resolver<'_> {
         changes: &[String],
     ) -> Result<(Deploy, String), Problem> {
         let target = target(name, self.names).ok_or_else(|| {
-            let known = self.names.producers().chain(self.names.groups());
+            let known = producer_targets(self.names)
+                .into_iter()
+                .chain(self.names.groups());
             self.unknown("producer or consumer group", name, known)
         })?;
         let known = keys(&target, self.names);
@@ -216,13 +218,28 @@ pub(crate) fn target(name: &str, names: &Names) -> Option<Target> {
     if let Some(group) = names.group(name) {
         return Some(Target::Group(group));
     }
-    let is_instance = |producer: &str| {
-        let parts = producer.rsplit_once('-');
-        parts.is_some_and(|(stem, number)| stem == name && number.parse::<u16>().is_ok())
-    };
     let all = (0..).map(ProducerIndex).zip(names.producers());
-    let instances: Vec<_> = all.filter(|it| is_instance(it.1)).map(|it| it.0).collect();
+    let instances: Vec<_> = all
+        .filter(|it| service(it.1) == Some(name))
+        .map(|it| it.0)
+        .collect();
     (!instances.is_empty()).then_some(Target::Producers(instances))
+}
+
+/// The name that stands for all instances, if this is the name of one.
+fn service(producer: &str) -> Option<&str> {
+    let (stem, number) = producer.rsplit_once('-')?;
+    number.parse::<u16>().is_ok().then_some(stem)
+}
+
+/// The names of producers that [`target`] accepts.
+pub(super) fn producer_targets(names: &Names) -> Vec<&str> {
+    let mut all = Vec::new();
+    for producer in names.producers() {
+        let first = service(producer).filter(|_| producer.ends_with("-1"));
+        all.extend(first.into_iter().chain([producer]));
+    }
+    all
 }
 
 fn application_keys(target: &Target) -> &'static [(&'static str, &'static str)] {

@@ -84,9 +84,9 @@ impl Resolver<'_> {
         lasting: Lasting,
         command: impl Fn(ProducerIndex) -> Command,
     ) -> Resolved {
-        let producers = match super::deploy::target(name, self.names) {
-            Some(Target::Producers(instances)) => instances,
-            _ => vec![self.producer(name)?],
+        let Some(Target::Producers(producers)) = super::deploy::target(name, self.names) else {
+            let known = super::deploy::producer_targets(self.names);
+            return Err(self.unknown("producer", name, known));
         };
         let steps = producers.into_iter().map(command);
         self.operation(steps.collect(), lasting)

@@ -18,6 +18,8 @@ pub struct Problem {
     pub range: Range<usize>,
     pub(crate) kind: Kind,
     pub(crate) missing: Option<Missing>,
+    /// The exit status of the command that has failed.
+    pub(crate) status: u8,
 }
 
 /// What a command would need in order to run.
@@ -67,7 +69,12 @@ impl Problem {
             range,
             kind: Kind::Failed,
             missing: None,
+            status: 1,
         }
+    }
+
+    pub(crate) fn exiting_with(self, status: u8) -> Self {
+        Self { status, ..self }
     }
 
     /// A problem with the whole of `line`.

@@ -112,7 +112,11 @@ fn inquiry_line(inquiry: &Inquiry, names: &Names) -> String {
         Inquiry::ListTopics => topics::LIST_LINE.to_owned(),
         Inquiry::DescribeTopics(topic) => topics::describe_line(*topic, None, names),
         Inquiry::FilterTopics(topic, filter) => topics::describe_line(*topic, Some(*filter), names),
-        Inquiry::ProposeMoves { topics, brokers } => proposal::line(topics, brokers, names),
+        Inquiry::ProposeMoves {
+            topics,
+            brokers,
+            is_rack_aware,
+        } => proposal::line(topics, brokers, *is_rack_aware, names),
         Inquiry::ListReassignments => reassign_partitions::LIST_LINE.to_owned(),
         Inquiry::DescribeTopicConfigs(topic) => {
             configs::describe_line(&configs::topic_flag(*topic, names))

@@ -224,6 +224,7 @@ fn any_inquiry() -> impl Strategy<Value = Inquiry> {
         Just(Inquiry::ProposeMoves {
             topics: vec![TopicIndex(1), TopicIndex(0)],
             brokers: vec![BrokerIndex(0), BrokerIndex(2)],
+            is_rack_aware: false,
         }),
         (0..2_u16).prop_map(|topic| Inquiry::DescribeTopicConfigs(TopicIndex(topic))),
         any_entity().prop_map(Inquiry::DescribeQuotas),

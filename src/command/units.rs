@@ -89,6 +89,8 @@ impl Quantity {
 pub(crate) enum Flaw {
     /// The text does not start with a number.
     NotANumber,
+    /// A comma stands between digits.
+    Comma,
     /// Below zero.
     Negative,
     /// The number has no unit.
@@ -112,6 +114,7 @@ impl Flaw {
     pub(crate) const fn reason(self) -> &'static str {
         match self {
             Self::NotANumber => "not a number",
+            Self::Comma => "a number has no comma; write decimals with a point",
             Self::Negative => "cannot be negative",
             Self::NoUnit => "the unit is missing",
             Self::UnknownUnit => "unknown unit",
@@ -270,6 +273,12 @@ fn split_number(text: &str) -> Result<(&str, &str), Flaw> {
     let digits = number.starts_with(|c: char| c.is_ascii_digit());
     if !digits || number.matches('.').count() > 1 {
         return Err(Flaw::NotANumber);
+    }
+    if rest
+        .strip_prefix(',')
+        .is_some_and(|it| it.starts_with(|c: char| c.is_ascii_digit()))
+    {
+        return Err(Flaw::Comma);
     }
     Ok((number, rest.trim_start()))
 }

@@ -39,6 +39,12 @@ impl KafkaVersion {
         }
     }
 
+    /// Whether a broker answers a commit with `PRODUCER_FENCED` once it has aborted the
+    /// transaction (KAFKA-20785). 4.4.0 lacks that change.
+    pub(crate) fn fences_late_commits(self) -> bool {
+        (Self::new(4, 3, 2)..Self::new(4, 4, 0)).contains(&self)
+    }
+
     /// The Apache Kafka release in the Confluent Platform release, from 5.0, with this number.
     pub(crate) const fn of_confluent_platform(self) -> Self {
         match self.major {

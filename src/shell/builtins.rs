@@ -1,7 +1,5 @@
 //! The simulated shell's command dispatch, and builtins such as `echo`, `export` and `alias`.
 
-use std::mem;
-
 use super::files::{base_name, normalized};
 use super::filters::{self, printf};
 use super::input::BYTES_MAX;
@@ -49,16 +47,20 @@ impl Machine<'_> {
             words.next().unwrap_or_default()
         });
         work::spend(self.source.len(), 1)?;
-        let values = names.filter_map(|name| self.state.variables.get(name));
-        let values: Vec<&str> = values.take(REFERENCES_MAX).map(AsRef::as_ref).collect();
+        let values = names.filter_map(|name| self.state.scope.text(name));
+        let values: Vec<&str> = values.take(REFERENCES_MAX).collect();
         self.state
             .secrets
             .learn_expanded(&tool::join(words), &values)?;
-        if let Some(status) = self.declared(words) {
-            return status;
-        }
-        let name = base_name(first);
+        self.declared(words)
+            .unwrap_or_else(|| self.undeclared(words))
+    }
+
+    /// Runs a builtin or a program, whatever aliases and functions there are.
+    pub(super) fn undeclared(&mut self, words: &[String]) -> Status {
+        let name = base_name(&words[0]);
         let arguments = &words[1..];
+        self.check_builtin(name)?;
         if let Some(status) = self.wrapper(name, words) {
             return status;
         }
@@ -70,21 +72,19 @@ impl Machine<'_> {
             "false" => Ok(1),
             "break" => self.leave_loops(arguments, Stop::Break),
             "continue" => self.leave_loops(arguments, Stop::Continue),
-            "return" => Err(Stop::Return(self.status_argument(arguments))),
-            "exit" | "logout" => self.exit(arguments),
-            "export" | "readonly" | "local" => self.export(arguments),
-            "unset" => {
-                work::spend(self.state.variables.len() * arguments.len(), work::BYTE)?;
-                self.state.variables.retain(|it, _| !arguments.contains(it));
-                Ok(0)
+            "return" if self.context.can_return => {
+                Err(Stop::Return(self.status_argument(arguments)))
             }
+            "return" => Err(invalid("`return` needs a function or a sourced file")),
+            "exit" | "logout" => self.exit(arguments),
+            "export" | "readonly" | "local" => self.declare(words),
+            "unset" => self.unset(words),
             "set"
                 if arguments
                     .first()
                     .is_some_and(|it| it.starts_with(['-', '+'])) =>
             {
-                self.state.switches.set(arguments);
-                Ok(0)
+                self.set(arguments)
             }
             "test" | "[" => self.test(words),
             "kafka" if !arguments.is_empty() => {
@@ -121,13 +121,17 @@ impl Machine<'_> {
             "read" => self.read(words),
             "alias" => self.alias(arguments),
             "unalias" => {
-                self.state.aliases.retain(|it, _| !arguments.contains(it));
+                self.state
+                    .scope
+                    .aliases
+                    .retain(|it, _| !arguments.contains(it));
                 Ok(0)
             }
             "source" | "." => {
                 let path = arguments.first().ok_or("`source` needs a file")?;
                 let text = self.read_file(path)?;
-                self.nested(|it| it.script(&text))
+                let arguments = Some(&arguments[1..]).filter(|it| !it.is_empty());
+                self.returning(arguments, |it| it.script(&text))
             }
             "truncate" => match &Options::parse(words, "s,size=")? {
                 it if it.value("s") == Some("0") && it.operands.len() == 1 => {
@@ -138,12 +142,10 @@ impl Machine<'_> {
             "ls" | "rm" | "cp" | "mv" | "touch" => self.manage_files(words),
             _ if !tool::is_tool(name) && words[0].starts_with("./") => {
                 let text = self.read_file(&words[0])?;
-                self.subshell(|machine| {
-                    machine.begin_process(Switches::default());
-                    machine.with_arguments(arguments, |it| it.script(&text))
-                })
+                self.run_shell(Switches::default(), words, &text)
             }
             _ => {
+                self.check_function(&words[0])?;
                 work::spend(self.source.len(), 4 * work::BYTE)?;
                 self.grammar(words)
                     .map_err(|stop| self.unknown(stop, words))
@@ -166,36 +168,25 @@ impl Machine<'_> {
     fn declared(&mut self, words: &[String]) -> Option<Status> {
         for count in (1..=words.len().min(3)).rev() {
             let name = words[..count].join(" ");
-            let Some(value) = self.state.aliases.get(&name) else {
+            let Some(value) = self.state.scope.aliases.get(&name) else {
                 continue;
             };
             if !self.active_aliases.contains(&name) {
                 let text = format!("{value} {}", tool::join(&words[count..]));
                 self.active_aliases.push(name);
-                let status = self.nested(|it| it.script(&text));
+                let status = if self.state.scope.is_program {
+                    self.run_shell(Switches::default(), &[], &text)
+                } else {
+                    self.nested(|it| it.script(&text))
+                };
                 self.active_aliases.pop();
                 return Some(status);
             }
         }
-        let body = self.state.functions.get(&words[0])?.clone();
-        let loops = mem::take(&mut self.context.loops);
-        let status = self.with_arguments(&words[1..], |it| it.compound(&body));
-        self.context.loops = loops;
-        Some(match status {
-            Err(Stop::Return(status)) => Ok(status),
-            other => other,
-        })
-    }
-
-    pub(super) fn with_arguments(
-        &mut self,
-        arguments: &[String],
-        body: impl FnOnce(&mut Self) -> Status,
-    ) -> Status {
-        let outer = mem::replace(&mut self.arguments, arguments.to_vec());
-        let status = self.nested(body);
-        self.arguments = outer;
-        status
+        let scope = &self.state.scope;
+        let function = scope.functions.get(&words[0]).filter(|_| !scope.is_program);
+        let body = function?.body.clone()?;
+        Some(self.call(&body, &words[1..]))
     }
 
     /// An `exit` by itself leaves a login, such as that of `ssh` or `su`, and ends no script.
@@ -228,27 +219,9 @@ impl Machine<'_> {
         }
     }
 
-    fn export(&mut self, arguments: &[String]) -> Status {
-        if arguments.is_empty() {
-            return self.print_variables();
-        }
-        for (name, value) in arguments.iter().filter_map(|it| it.split_once('=')) {
-            self.assign(name, value)?;
-        }
-        Ok(0)
-    }
-
-    pub(super) fn print_variables(&mut self) -> Status {
-        let mut text = self.host_variables();
-        for (name, value) in &self.state.variables {
-            append(&mut text, format_args!("{name}={}\n", expand::shown(value)));
-        }
-        self.print(&text)
-    }
-
     fn alias(&mut self, arguments: &[String]) -> Status {
         let mut text = String::new();
-        for (name, value) in &self.state.aliases {
+        for (name, value) in &self.state.scope.aliases {
             if arguments.is_empty() || arguments.contains(name) {
                 append(
                     &mut text,
@@ -257,39 +230,19 @@ impl Machine<'_> {
             }
         }
         for (name, value) in arguments.iter().filter_map(|it| it.split_once('=')) {
-            let known = &self.state.aliases;
+            let known = &self.state.scope.aliases;
             let is_full = known.len() >= DEFINITIONS_MAX && !known.contains_key(name);
             if is_full || name.len() + value.len() > BYTES_MAX {
                 let limit = format!("{DEFINITIONS_MAX} of {} KiB each", BYTES_MAX >> 10);
                 return Err(format!("too many or too long aliases (limit: {limit})").into());
             }
             self.state.secrets.learn(value, Syntax::Command)?;
-            self.state.aliases.insert(name.to_owned(), value.to_owned());
+            self.state
+                .scope
+                .aliases
+                .insert(name.to_owned(), value.to_owned());
         }
         self.print(&text)
-    }
-
-    fn read(&mut self, words: &[String]) -> Status {
-        let names = Options::parse(words, "r")?.operands;
-        let text = self.read_stdin("`read`")?;
-        work::spend(text.len() / 16, work::BYTE)?;
-        let (mut line, rest) = text.split_once('\n').unwrap_or((&text, ""));
-        self.stdin = Some(rest.to_owned());
-        let separators = self.state.variables.get("IFS").cloned();
-        let separators = separators.unwrap_or_else(|| " \t".into());
-        work::spend(line.len(), work::BYTE + separators.len())?;
-        let is_separator = |c: char| separators.contains(c);
-        let is_blank = |c: char| c.is_whitespace() && is_separator(c);
-        for (index, name) in names.iter().enumerate() {
-            line = line.trim_matches(is_blank);
-            let field = line.split_once(is_separator);
-            let (value, rest) = field
-                .filter(|_| index + 1 < names.len())
-                .unwrap_or((line, ""));
-            self.assign(name, value)?;
-            line = rest;
-        }
-        Ok(u8::from(!text.contains('\n')))
     }
 
     fn manage_files(&mut self, words: &[String]) -> Status {

@@ -4,6 +4,7 @@ use brush_parser::ast::ExtendedTestExpr;
 
 use super::expand;
 use super::machine::{Machine, Status, Stop, invalid, problem, unsupported};
+use super::switches::Switch;
 use crate::text::pattern::is_in;
 
 pub(super) const UNSUPPORTED: &str =
@@ -21,11 +22,26 @@ pub(super) fn is_supported(expr: &ExtendedTestExpr) -> bool {
     }
 }
 
+/// An operand of `[[ … -eq … ]]` is arithmetic, of which only plain numbers are supported.
+fn integer(text: &str) -> Result<&str, Stop> {
+    match text.trim() {
+        "" => Ok("0"),
+        text if expand::decimal(text).is_some() => Ok(text),
+        text => Err(unsupported(format!(
+            "`[[ … ]]`: `{text}` is not a plain integer"
+        ))),
+    }
+}
+
 impl Machine<'_> {
     pub(super) fn test(&mut self, words: &[String]) -> Status {
         // An unset variable is empty, but if that makes the test invalid, report the variable.
         let unset = expand::check_set(words).err();
-        let words: Vec<_> = words.iter().map(|it| expand::emptied(it)).collect();
+        if let Some(unset) = unset.clone().filter(|_| self.rejects_unset()) {
+            return Err(unset);
+        }
+        let words = words.iter().filter(|it| !expand::vanishes(it));
+        let words: Vec<_> = words.map(|it| expand::emptied(it)).collect();
         let words: Vec<_> = words.iter().map(String::as_str).collect();
         let operands = match &words[..] {
             ["[", inner @ .., "]"] => inner,
@@ -33,6 +49,7 @@ impl Machine<'_> {
             _ => &words[1..],
         };
         let holds = match operands {
+            ["!"] | [_, "=" | "==" | "!=", _] => self.compare(operands),
             ["!", rest @ ..] => self.compare(rest).map(|holds| !holds),
             _ => self.compare(operands),
         };
@@ -46,15 +63,35 @@ impl Machine<'_> {
             ExtendedTestExpr::Not(inner) => Ok(!self.extended_test(inner)?),
             ExtendedTestExpr::Parenthesized(inner) => self.extended_test(inner),
             ExtendedTestExpr::UnaryTest(test, word) => {
-                let word = expand::emptied(&self.word(&word.value)?);
+                let word = self.operand_of_test(&word.value)?;
                 self.compare(&[&test.to_string(), &word])
             }
             ExtendedTestExpr::BinaryTest(test, left, right) => {
-                let left = expand::emptied(&self.word(&left.value)?);
-                let right = expand::emptied(&self.word(&right.value)?);
-                self.compare(&[&left, &test.to_string(), &right])
+                let test = test.to_string();
+                let is_quoted = right.value.starts_with(['"', '\'']);
+                let left = self.operand_of_test(&left.value)?;
+                let right = self.operand_of_test(&right.value)?;
+                if test.starts_with('-') {
+                    self.compare(&[integer(&left)?, &test, integer(&right)?])
+                } else if !is_quoted && right.contains(['*', '?', '[', '(', '\\']) {
+                    Err(unsupported(UNSUPPORTED))
+                } else {
+                    self.compare(&[&left, &test, &right])
+                }
             }
         }
+    }
+
+    const fn rejects_unset(&self) -> bool {
+        self.state.switches.has(Switch::RejectsUnset)
+    }
+
+    fn operand_of_test(&mut self, word: &str) -> Result<String, Stop> {
+        let word = self.word(word)?;
+        if self.rejects_unset() {
+            expand::check_set(&[&word])?;
+        }
+        Ok(expand::emptied(&word))
     }
 
     /// Reads a tested file. A missing one is a caveat, because a real host may have it.
@@ -68,7 +105,10 @@ impl Machine<'_> {
 
     fn compare(&mut self, operands: &[&str]) -> Result<bool, Stop> {
         let number = |text: &str| {
-            let refusal = |_| Stop::Failed(problem(&format!("test: `{text}` is not an integer")));
+            let refusal = |_| {
+                let problem = problem(&format!("test: `{text}` is not an integer"));
+                Stop::Failed(problem.exiting_with(2))
+            };
             text.trim().parse::<i64>().map_err(refusal)
         };
         Ok(match *operands {

@@ -5,7 +5,7 @@
 //! folder, so is the marker. Anywhere else, [`check_set`] makes it an error.
 
 use std::rc::Rc;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use brush_parser::ast::{
     self, ArithmeticExpr, ArithmeticTarget, AssignmentName, AssignmentValue, BinaryOperator,
@@ -16,24 +16,29 @@ use brush_parser::word::{
 };
 use regex::Regex;
 
+use super::fields::{FIELDS_MAX, Fields};
 use super::filters::printf;
 use super::machine::{Machine, Stop, invalid, needs_value, unsupported};
-use super::{TEXT_BYTES_MAX, input, work};
+use super::{input, work};
 use crate::command::Missing;
-use crate::text::pattern::{compiled, pattern};
+use crate::text::pattern::{compiled, is_in, pattern};
 
 /// Private-use characters around the name of an unset variable, or of a `<placeholder>`.
 const UNSET: char = '\u{e000}';
 const PLACEHOLDER: char = '\u{e001}';
 pub(super) const MARKER_END: char = '\u{e002}';
-const FIELDS_MAX: usize = 10_000;
+/// [`UNSET`] outside quotes.
+const UNQUOTED: char = '\u{e003}';
+/// Variables that bash sets itself, and that are not simulated.
+const DYNAMIC: &str = "BASHPID EPOCHREALTIME EPOCHSECONDS EUID FUNCNAME LINENO PIPESTATUS PPID \
+    RANDOM SHLVL SRANDOM UID";
 const ARITHMETIC_BYTES_MAX: usize = 120;
 /// The cost of parsing a byte of arithmetic.
 const ARITHMETIC_COST: usize = 10_000;
 const UNSUPPORTED_ARITHMETIC: &str = "`$((…))` supports integers and set variables with + - * / %";
 
 static MARKER: LazyLock<Regex> =
-    LazyLock::new(|| compiled("([\u{e000}\u{e001}])([^\u{e002}]*)\u{e002}"));
+    LazyLock::new(|| compiled("([\u{e000}\u{e001}\u{e003}])([^\u{e002}]*)\u{e002}"));
 
 pub(crate) fn is_name(text: &str) -> bool {
     text.starts_with(|c: char| !c.is_ascii_digit())
@@ -46,7 +51,12 @@ pub(super) fn placeholder(written: &str) -> String {
 }
 
 pub(super) fn is_unset(word: &str) -> bool {
-    word.contains([UNSET, PLACEHOLDER])
+    word.contains([UNSET, UNQUOTED, PLACEHOLDER])
+}
+
+/// Whether bash would drop this word, because it consists of unset variables without quotes.
+pub(super) fn vanishes(word: &str) -> bool {
+    word.contains(UNQUOTED) && !word.contains([UNSET, PLACEHOLDER]) && emptied(word).is_empty()
 }
 
 /// Fails if a word has an unset variable or a placeholder.
@@ -57,7 +67,7 @@ pub(super) fn check_set(words: &[impl AsRef<str>]) -> Result<(), Stop> {
     let name = &found[2];
     Err(needs_value(
         Missing::Value(name.into()),
-        &if found[1].starts_with(UNSET) {
+        &if found[1].starts_with([UNSET, UNQUOTED]) {
             format!(
                 "{name} is not set\nset it with `export {name}=VALUE`, in `[shell] variables`, \
              or with a runbook's `--var {name}=VALUE`"
@@ -71,7 +81,7 @@ pub(super) fn check_set(words: &[impl AsRef<str>]) -> Result<(), Stop> {
 /// The text with its markers restored to `$NAME` and `<name>`.
 pub(super) fn shown(text: &str) -> String {
     let written = |found: &regex::Captures<'_>| match &found[2] {
-        name if found[1].starts_with(UNSET) => format!("${name}"),
+        name if found[1].starts_with([UNSET, UNQUOTED]) => format!("${name}"),
         name => format!("<{name}>"),
     };
     MARKER.replace_all(text, written).into_owned()
@@ -85,8 +95,12 @@ pub(super) fn emptied(text: &str) -> String {
 pub(super) type Pieces = Rc<[WordPiece]>;
 
 pub(super) fn assigned_name(assignment: &ast::Assignment) -> Result<&str, Stop> {
+    let has_index = match &assignment.value {
+        AssignmentValue::Array(items) => items.iter().any(|(index, _)| index.is_some()),
+        AssignmentValue::Scalar(_) => false,
+    };
     match (&assignment.name, assignment.append) {
-        (AssignmentName::VariableName(name), false) => Ok(name),
+        (AssignmentName::VariableName(name), false) if !has_index => Ok(name),
         _ => Err(unsupported("this kind of assignment is not supported")),
     }
 }
@@ -108,39 +122,18 @@ pub(super) fn document_words(body: &str) -> impl Iterator<Item = Result<regex::M
     })
 }
 
-/// The words that an expansion has produced so far.
-#[derive(Default)]
-struct Fields {
-    done: Vec<String>,
-    open: Option<String>,
-    splits: bool,
+/// A number that arithmetic reads as decimal.
+pub(super) fn decimal(text: &str) -> Option<i64> {
+    let number = text.parse().ok();
+    number.filter(|&it| it == 0 || !text.trim_start_matches(['-', '+']).starts_with('0'))
 }
 
-impl Fields {
-    fn push(&mut self, text: &str) {
-        self.open.get_or_insert_default().push_str(text);
-    }
-
-    fn close(&mut self) {
-        self.done.extend(self.open.take());
-    }
-
-    fn push_value(&mut self, text: &str, is_quoted: bool) {
-        if is_quoted || !self.splits {
-            return self.push(text);
-        }
-        for (index, part) in text.split([' ', '\t', '\n']).enumerate() {
-            // The caller reports this as too many arguments.
-            if self.done.len() > FIELDS_MAX {
-                return;
-            }
-            if index > 0 {
-                self.close();
-            }
-            if !part.is_empty() {
-                self.push(part);
-            }
-        }
+/// Adds the value of an expansion to a word.
+fn push_value(out: &mut Fields, value: &str, is_quoted: bool) {
+    if is_quoted || out.separators.is_none() {
+        out.push(&value.replace(UNQUOTED, &UNSET.to_string()));
+    } else {
+        out.push_unquoted(&value.replace(UNSET, &UNQUOTED.to_string()));
     }
 }
 
@@ -158,10 +151,9 @@ const fn is_last_status(expr: &ParameterExpr) -> bool {
 impl Machine<'_> {
     /// Expands a word into any number of arguments.
     pub(super) fn fields(&mut self, word: &str) -> Result<Vec<String>, Stop> {
-        let mut fields = Fields {
-            splits: true,
-            ..Fields::default()
-        };
+        let separators = self.state.scope.separators();
+        work::spend(separators.len(), 1)?;
+        let mut fields = Fields::splitting(separators);
         for word in braces(word)? {
             self.expand(&word, &mut fields)?;
             fields.close();
@@ -234,7 +226,11 @@ impl Machine<'_> {
 
     fn piece(&mut self, piece: &WordPiece, is_quoted: bool, out: &mut Fields) -> Result<(), Stop> {
         work::spend(1, work::ITEM)?;
+        let splits = out.separators.is_some();
         let value = match piece {
+            WordPiece::Text(text) if splits && !is_quoted && has_braces(text) => {
+                return Err(unsupported("this brace expansion is not supported"));
+            }
             WordPiece::Text(text) | WordPiece::SingleQuotedText(text) => {
                 out.push(text);
                 return Ok(());
@@ -258,20 +254,20 @@ impl Machine<'_> {
             }
             WordPiece::TildePrefix(user) => format!("~{user}"),
             WordPiece::ParameterExpansion(expr) => {
-                if let Some(items) = out.splits.then(|| self.items(expr)).flatten() {
+                if let Some(items) = splits.then(|| self.items(expr, is_quoted)).flatten() {
                     for (index, item) in items.iter().enumerate() {
                         work::spend(1, 2 * work::ITEM + item.len() * work::BYTE)?;
                         if index > 0 {
                             out.close();
                         }
-                        out.push_value(item, is_quoted);
+                        push_value(out, item, is_quoted);
                     }
                     return Ok(());
                 }
                 if is_last_status(expr) {
                     self.check_guard();
                 }
-                self.parameter(expr)?
+                self.parameter(expr, is_quoted, splits)?
             }
             WordPiece::CommandSubstitution(text)
             | WordPiece::BackquotedCommandSubstitution(text) => {
@@ -280,62 +276,94 @@ impl Machine<'_> {
             }
             WordPiece::ArithmeticExpression(expr) => self.arithmetic(&expr.value)?.to_string(),
         };
-        work::spend(value.len(), work::BYTE)?;
-        out.push_value(&value, is_quoted);
+        let separators = out.separators.as_ref().map_or(0, String::len);
+        work::spend(value.len(), work::BYTE + separators / 4)?;
+        push_value(out, &value, is_quoted);
         Ok(())
     }
 
-    /// The items of `$@` or `${NAME[@]}`. An array is stored with one item per line.
-    fn items(&self, expr: &ParameterExpr) -> Option<Vec<String>> {
+    /// The items of `$@` or `${NAME[@]}`, and without quotes also those of `$*`.
+    fn items(&self, expr: &ParameterExpr, is_quoted: bool) -> Option<Arc<[String]>> {
         let ParameterExpr::Parameter { parameter, .. } = expr else {
             return None;
         };
+        let (items, is_joined) = self.list_of(parameter)?;
+        (!is_joined || !is_quoted).then_some(items)
+    }
+
+    /// The items of a parameter that is a list, and whether it is written with `*`.
+    fn list_of(&self, parameter: &Parameter) -> Option<(Arc<[String]>, bool)> {
+        let scope = &self.state.scope;
         match parameter {
-            Parameter::Special(SpecialParameter::AllPositionalParameters {
-                concatenate: false,
-            }) => Some(self.arguments.clone()),
-            Parameter::NamedWithAllIndices {
-                name,
-                concatenate: false,
-            } => {
-                let lines = self.state.variables.get(name)?.lines();
-                Some(lines.take(FIELDS_MAX + 1).map(str::to_owned).collect())
+            Parameter::Special(SpecialParameter::AllPositionalParameters { concatenate }) => {
+                Some((Arc::clone(&scope.arguments), *concatenate))
+            }
+            Parameter::NamedWithAllIndices { name, concatenate } => {
+                Some((scope.variables.get(name)?.items.clone()?, *concatenate))
             }
             _ => None,
         }
     }
 
+    /// The arguments, unless an unset variable among them leaves their positions unknown.
+    fn arguments(&self, read: usize) -> Result<&[String], Stop> {
+        let all = &self.state.scope.arguments;
+        let read = all.iter().take(read).filter(|it| vanishes(it));
+        check_set(&read.collect::<Vec<_>>())?;
+        Ok(all)
+    }
+
     fn lookup(&self, parameter: &Parameter) -> Result<(String, Option<String>), Stop> {
-        let variable = |name: &str| self.state.variables.get(name).map(ToString::to_string);
+        let scope = &self.state.scope;
+        let variable = |name: &str| scope.value(name, self.now());
+        let joined = self.list_of(parameter).map(|(items, uses_separator)| {
+            let separators = if uses_separator {
+                scope.separators()
+            } else {
+                " "
+            };
+            items.join(separators.matches(|_| true).next().unwrap_or_default())
+        });
         Ok(match parameter {
             Parameter::Named(name) if name == "HOSTNAME" => {
                 (name.clone(), variable(name).or(self.state.host.clone()))
             }
-            Parameter::Named(name) => (name.clone(), variable(name)),
-            Parameter::NamedWithAllIndices { name, .. } => {
-                (name.clone(), variable(name).map(|it| it.replace('\n', " ")))
+            Parameter::Named(name) if is_in(name, DYNAMIC) => {
+                return Err(unsupported(format!("`${name}` is not simulated")));
             }
-            Parameter::Positional(number @ 1..) => {
-                let value = self.arguments.get(*number as usize - 1).cloned();
+            Parameter::Named(name) => (name.clone(), variable(name)),
+            Parameter::NamedWithAllIndices { name, .. } => (name.clone(), joined),
+            &Parameter::Positional(number @ 1..) => {
+                let index = number as usize - 1;
+                // The last argument is empty either way.
+                let read = index + usize::from(index + 1 < scope.arguments.len());
+                let value = self.arguments(read)?.get(index).cloned();
                 (format!("argument_{number}"), value)
             }
             Parameter::Special(SpecialParameter::LastExitStatus) => {
                 (String::new(), Some(self.state.status.to_string()))
             }
             Parameter::Special(SpecialParameter::AllPositionalParameters { .. }) => {
-                (String::new(), Some(self.arguments.join(" ")))
+                (String::new(), joined)
             }
-            Parameter::Special(SpecialParameter::PositionalParameterCount) => {
-                (String::new(), Some(self.arguments.len().to_string()))
-            }
-            Parameter::Special(SpecialParameter::ShellName) => {
-                (String::new(), Some("bash".to_owned()))
-            }
+            Parameter::Special(SpecialParameter::PositionalParameterCount) => (
+                String::new(),
+                Some(self.arguments(usize::MAX)?.len().to_string()),
+            ),
+            Parameter::Special(SpecialParameter::ShellName) | Parameter::Positional(0) => (
+                String::new(),
+                scope.name.clone().or(Some("bash".to_owned())),
+            ),
             _ => return Err(unsupported("this kind of variable is not supported")),
         })
     }
 
-    fn parameter(&mut self, expr: &ParameterExpr) -> Result<String, Stop> {
+    fn parameter(
+        &mut self,
+        expr: &ParameterExpr,
+        is_quoted: bool,
+        splits: bool,
+    ) -> Result<String, Stop> {
         use ParameterExpr as Expr;
         let (parameter, test, word) = match expr {
             Expr::Parameter {
@@ -370,11 +398,25 @@ impl Machine<'_> {
         };
         let (name, value) = self.lookup(parameter)?;
         work::spend(value.as_ref().map_or(0, String::len), 1)?;
-        let value = value.filter(|it| !it.is_empty() || matches!(test, ParameterTestType::Unset));
+        let is_set =
+            |it: &String| matches!(test, ParameterTestType::Unset) || !emptied(it).is_empty();
+        let value = value.filter(is_set);
         let word = word.as_deref().unwrap_or_default();
+        let expand = |machine: &mut Self| {
+            let value = machine.word(word)?;
+            let separators = machine.state.scope.separators();
+            let is_split = value.is_empty() || value.contains(|c| separators.contains(c));
+            // The quotes in the word would have to outlast this expansion.
+            if word.contains('\'') && is_quoted
+                || word.contains(['"', '\'', '\\']) && splits && !is_quoted && is_split
+            {
+                return Err(unsupported(input::UNSUPPORTED_PARAMETER));
+            }
+            Ok(value)
+        };
         match (expr, value) {
             (Expr::UseAlternativeValue { .. }, None) => Ok(String::new()),
-            (Expr::UseAlternativeValue { .. }, Some(_)) => self.word(word),
+            (Expr::UseAlternativeValue { .. }, Some(_)) => expand(self),
             (_, Some(value)) => Ok(value),
             (Expr::Parameter { .. }, None) => Ok(format!("{UNSET}{name}{MARKER_END}")),
             (Expr::IndicateErrorIfNullOrUnset { .. }, None) => Err(needs_value(
@@ -382,7 +424,7 @@ impl Machine<'_> {
                 &format!("{name} is not set"),
             )),
             (_, None) => {
-                let value = self.word(word)?;
+                let value = expand(self)?;
                 self.state.secrets.learn_variable(&name, &value)?;
                 if matches!(expr, Expr::AssignDefaultValues { .. }) {
                     self.assign(&name, &value)?;
@@ -390,36 +432,6 @@ impl Machine<'_> {
                 Ok(value)
             }
         }
-    }
-
-    pub(super) fn assignment(&mut self, assignment: &ast::Assignment) -> Result<(), Stop> {
-        let name = assigned_name(assignment)?;
-        let value = match &assignment.value {
-            AssignmentValue::Scalar(word) => self.word(&word.value)?,
-            AssignmentValue::Array(items) => {
-                let mut values = Vec::new();
-                for (_, word) in items {
-                    values.extend(self.fields(&word.value)?);
-                }
-                values.join("\n")
-            }
-        };
-        self.assign(name, &value)
-    }
-
-    pub(super) fn assign(&mut self, name: &str, value: &str) -> Result<(), Stop> {
-        if !is_name(name) {
-            return Err(invalid("invalid variable name"));
-        }
-        work::spend(self.state.variables.len(), work::ITEM / 4)?;
-        let variables = self.state.variables.iter().filter(|(it, _)| *it != name);
-        let others: usize = variables.map(|(name, it)| name.len() + it.len()).sum();
-        if others + name.len() + value.len() > TEXT_BYTES_MAX {
-            return Err(super::filters::too_large().into());
-        }
-        self.state.secrets.learn_variable(name, value)?;
-        self.state.variables.insert(name.to_owned(), value.into());
-        Ok(())
     }
 
     pub(super) fn here_document(&mut self, body: &str) -> Result<String, Stop> {
@@ -451,7 +463,7 @@ impl Machine<'_> {
         match expr {
             ArithmeticExpr::Literal(value) => Some(*value),
             ArithmeticExpr::Reference(ArithmeticTarget::Variable(name)) => {
-                self.state.variables.get(name)?.trim().parse().ok()
+                decimal(self.state.scope.value(name, self.now())?.trim())
             }
             ArithmeticExpr::UnaryOp(UnaryOperator::UnaryMinus, inner) => {
                 self.calculate(inner)?.checked_neg()
@@ -471,6 +483,11 @@ impl Machine<'_> {
             _ => None,
         }
     }
+}
+
+/// Whether bash would expand braces in this text.
+fn has_braces(text: &str) -> bool {
+    text.contains('{') && pattern!(r"\{[\w.-]*(?:,|\w\.\.\w)[\w.,-]*\}").is_match(text)
 }
 
 /// Expands one `{1..3}` or `{a,b}` in a word that has no quotes.

@@ -4,6 +4,7 @@
 //! Output shows only what the real tool could know: a paused or isolated process appears as
 //! running.
 
+mod bootstrap;
 mod disk;
 mod docker;
 mod kubectl;

@@ -122,6 +122,16 @@ fn check_tokens(tokens: &[Token]) -> Result<(), Stop> {
     if nesting.cases > 0 {
         return Err(unsupported(support::CASE));
     }
+    // The parser reads `for x; do` as a loop over nothing.
+    let lacks_list = |it: &[Token]| it[0].to_str() == "for" && it[2].to_str() != "in";
+    let mut loops = tokens
+        .windows(4)
+        .filter(|it| it[2..].iter().any(|it| it.to_str() == "do"));
+    if loops.any(lacks_list) {
+        return Err(unsupported(
+            "`for` needs a list\nwrite `for NAME in \"$@\"`",
+        ));
+    }
     let mut parts = tokens.split(|it| it.to_str() == "]]");
     let length = |part: &[Token]| part.iter().skip_while(|it| it.to_str() != "[[").count();
     if parts.any(|it| length(it) > TEST_TOKENS_MAX) {

@@ -6,7 +6,8 @@ mod status;
 
 use std::ops::Range;
 
-use super::{Backend, Halt, State, Switches, TEXT_BYTES_MAX, Watch, expand, work};
+use super::switches::Switch;
+use super::{Backend, Halt, State, TEXT_BYTES_MAX, Watch, expand, work};
 use crate::command::{Kind, Missing, Problem, Reply};
 use crate::compact::SortedMap;
 use crate::os::interrupt::{self, Interrupted};
@@ -102,8 +103,6 @@ pub(super) struct Machine<'a> {
     /// The complete command that is running, as written.
     pub(super) source: String,
     pub(super) stdin: Option<String>,
-    /// The arguments of the function or script that is running.
-    pub(super) arguments: Vec<String>,
     pub(super) active_aliases: Vec<String>,
     pub(super) watching: Option<Watch>,
     /// The host on which the current pipeline has asked to follow a log.
@@ -141,7 +140,6 @@ impl<'a> Machine<'a> {
             input,
             source: String::new(),
             stdin: None,
-            arguments: Vec::new(),
             active_aliases: Vec::new(),
             watching: None,
             followed: None,
@@ -250,7 +248,7 @@ impl<'a> Machine<'a> {
             return Err(format!("stopped after {STEPS_MAX} commands").into());
         }
         // A command may copy the variables, or search the input for its span.
-        work::spend(self.state.variables.len(), work::ITEM)?;
+        work::spend(self.state.scope.size(), work::ITEM)?;
         Ok(work::spend(self.input.len(), 1)?)
     }
 
@@ -277,7 +275,7 @@ impl<'a> Machine<'a> {
         let failures = self.visible_failures();
         let (status, text) = self.capture(|machine| {
             machine.subshell(|it| {
-                it.state.switches.exits_on_error = false;
+                it.state.switches.turn(Switch::ExitsOnError, false);
                 body(it)
             })
         });
@@ -290,13 +288,6 @@ impl<'a> Machine<'a> {
         Ok(text)
     }
 
-    /// Makes the current subshell a new shell process, which inherits no options and no status.
-    pub(super) fn begin_process(&mut self, switches: Switches) {
-        self.context = Context::default();
-        self.state.status = 0;
-        self.state.switches = switches;
-    }
-
     /// Runs `body` one level deeper.
     pub(super) fn nested(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
         if self.depth >= DEPTH_MAX {
@@ -306,31 +297,6 @@ impl<'a> Machine<'a> {
         let status = body(self);
         self.depth -= 1;
         status
-    }
-
-    /// Runs `body`, and then restores the variables, the functions, the options of `set` and the
-    /// current host. No `exit`, `return`, `break` or `continue` leaves it.
-    pub(super) fn subshell(&mut self, body: impl FnOnce(&mut Self) -> Status) -> Status {
-        let copied = self.state.variables.len() + self.state.functions.len();
-        work::spend(copied, work::ITEM)?;
-        let variables = self.state.variables.clone();
-        let functions = self.state.functions.clone();
-        let host = self.state.host.clone();
-        let switches = self.state.switches;
-        let context = self.context;
-
-        let status = self.nested(body);
-
-        self.state.variables = variables;
-        self.state.functions = functions;
-        self.state.host = host;
-        self.state.switches = switches;
-        self.context = context;
-        match status {
-            Err(Stop::Exit(status) | Stop::Return(status)) => Ok(status),
-            Err(Stop::Break(_) | Stop::Continue(_)) => Ok(self.state.status),
-            other => other,
-        }
     }
 }
 

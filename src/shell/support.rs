@@ -44,6 +44,11 @@ impl Machine<'_> {
             }
             Command::ExtendedTest(test) => return self.check_test(&test.expr),
             Command::Compound(compound, redirects) => (compound, redirects),
+            Command::Function(function) if function.body.1.is_some() => {
+                return Err(unsupported(
+                    "redirect a function's call, and not its definition",
+                ));
+            }
             Command::Function(function) => (&function.body.0, &function.body.1),
         };
         let mut redirects = redirects.iter().flat_map(|it| &it.0);

@@ -16,7 +16,7 @@ use crate::text::pattern::{is_in, pattern};
 /// Flags that name a client's properties file.
 const CLIENT_FILES: &str = "--command-config --admin.config --consumer.config --producer.config \
     --admin-config --consumer-config --producer-config";
-/// Flags whose value is ignored.
+/// Flags whose value may be unset.
 const ADDRESSES: &str = "--bootstrap-server --bootstrap-controller --zookeeper -b";
 const JSON_FILES: &str = "--reassignment-json-file --topics-to-move-json-file --path-to-json-file \
     --offset-json-file";
@@ -40,6 +40,22 @@ fn abbreviates(flag: &str, list: &str) -> bool {
 
 pub(super) fn is_tool(name: &str) -> bool {
     name.starts_with("kafka-") || name.starts_with("zookeeper-") || is_in(name, "kcat kafkacat")
+}
+
+/// The brokers' addresses that a tool is given.
+fn bootstrap_addresses(words: &[String]) -> Option<String> {
+    let is_flag = |it: &str| it == "-b" || abbreviates(it, "--bootstrap-server");
+    let mut rest = words.iter();
+    while let Some(word) = rest.next() {
+        match word.split_once('=') {
+            Some((key, value)) if is_flag(key) || key == "bootstrap.servers" => {
+                return Some(value.to_owned());
+            }
+            None if is_flag(word) => return rest.next().cloned(),
+            _ => {}
+        }
+    }
+    None
 }
 
 fn runs_tool(line: &str, tool: &str) -> bool {
@@ -102,9 +118,12 @@ impl Machine<'_> {
         Ok(reply)
     }
 
-    fn check_may_wait(&self) -> Result<(), Stop> {
+    pub(super) fn check_may_wait(&self) -> Result<(), Stop> {
         match self.watching {
             Some(_) => Err("a watched command cannot wait".into()),
+            None if self.context.is_background => {
+                Err("a job that runs in parallel cannot wait, because that is not simulated".into())
+            }
             None => Ok(()),
         }
     }
@@ -157,6 +176,7 @@ impl Machine<'_> {
     /// Runs any command that the shell does not implement itself.
     pub(super) fn grammar(&mut self, words: &[String]) -> Status {
         let name = base_name(&words[0]);
+        let addresses = bootstrap_addresses(words).filter(|_| is_tool(name));
         let words = match name {
             "query" => {
                 expand::check_set(words)?;
@@ -178,6 +198,17 @@ impl Machine<'_> {
         };
         expand::check_set(&words).map_err(|unset| self.script_refusal(name).unwrap_or(unset))?;
         let line = self.as_written(&words).unwrap_or_else(|| join(&words));
+        if let Some(addresses) = addresses
+            && let Some(problem) = self.bootstrap(name, &addresses)?
+        {
+            let line = self.state.secrets.mask_arguments(&line);
+            self.follow_retries(&line, Some(&problem));
+            self.state.hides_refusals = runs_tool(&line, GROUP_TOOL);
+            if exits_with_zero(&line, &problem) {
+                return self.refuse_silently(&line, problem);
+            }
+            return Err(Stop::Failed(problem));
+        }
         self.execute(&line)
     }
 

@@ -1,10 +1,11 @@
-//! Simulated shell commands that run another one: `sudo`, `ssh`, `bash -c`, `xargs`, `watch`, etc.
+//! Simulated shell commands that run another one: `sudo`, `ssh`, `bash -c`, `timeout`, `watch`, etc.
 
 use brush_parser::ast::CompoundList;
 
 use super::files::base_name;
-use super::machine::{Handling, Machine, Status, Stop};
+use super::machine::{Handling, Machine, Status, Stop, invalid};
 use super::options::Options;
+use super::scope::Inherits;
 use super::{Switches, Watch, clock, expand, work};
 use crate::command::Reply;
 use crate::sim::time::{SimSpan, SimTime};
@@ -13,9 +14,10 @@ use crate::text::pattern::is_in;
 const SHELLS: &str = "bash sh zsh ash dash";
 const SSH: &str = "t T q v A n x X C 4 6 i= p= l= o= J= F=";
 const TIMEOUT: &str = "s,signal= k= foreground preserve-status";
-/// The statuses of `timeout` after its limit, and of `xargs` after a failed command.
+/// The statuses of `timeout` after its limit.
 const TIMED_OUT: u8 = 124;
-const XARGS_FAILED: u8 = 123;
+const KILLED: u8 = 137;
+const TERMINATED: u8 = 143;
 const WATCH: &str = "n,interval= d,differences? t,no-title c,color x,exec p,precise b,beep";
 const WATCH_INTERVAL: SimSpan = SimSpan::from_seconds(2);
 const WATCH_INTERVAL_MIN: SimSpan = SimSpan::from_millis(100);
@@ -25,12 +27,17 @@ impl Machine<'_> {
     /// `None` if the command is not a wrapper.
     pub(super) fn wrapper(&mut self, name: &str, words: &[String]) -> Option<Status> {
         Some(match name {
-            "sudo" => self.transparent(words, "u,user= g= E H i s n S", 0),
-            "nohup" | "time" | "command" | "exec" => self.transparent(words, "p", 0),
-            "nice" | "stdbuf" => self.transparent(words, "n= o= e= i=", 0),
+            "sudo" => self.sudo(words),
+            "time" => self.operands(words, "p", Self::dispatch),
+            "command" => self.operands(words, "p", Self::undeclared),
+            "exec" => self.operands(words, "", |machine, command| {
+                let result = machine.run_program(command);
+                Err(Stop::Exit(machine.survive(result, Handling::Unhandled)?))
+            }),
+            "nohup" | "nice" | "stdbuf" => self.operands(words, "n= o= e= i=", Self::run_program),
             "timeout" => self.timeout(words),
-            "env" | "printenv" if words.len() == 1 => self.print_variables(),
-            "env" => self.transparent(words, "i u=", 0),
+            "printenv" if words.len() == 1 => self.print_environment(),
+            "env" => self.env(words),
             "su" => self.su(words),
             "ssh" => self.ssh(words),
             "scp" => Options::parse(words, "q r p i= P= o=").and_then(|it| self.copy_operands(&it)),
@@ -48,93 +55,154 @@ impl Machine<'_> {
         }
     }
 
-    /// Runs the command after the options, `skipped` operands and any assignments.
-    fn transparent(&mut self, words: &[String], spec: &'static str, skipped: usize) -> Status {
-        let operands = Options::parse_until(words, spec, 0)?.operands;
-        let mut rest = operands.get(skipped..).unwrap_or_default();
-        let mut assignments = Vec::new();
-        while let Some((name, value)) = rest.first().and_then(|it| it.split_once('='))
-            && expand::is_name(name)
-        {
-            assignments.push((name, value));
-            rest = &rest[1..];
+    /// Runs the command after the options, if there is one.
+    fn operands(
+        &mut self,
+        words: &[String],
+        spec: &'static str,
+        run: fn(&mut Self, &[String]) -> Status,
+    ) -> Status {
+        match &Options::parse_until(words, spec, 0)?.operands[..] {
+            [] => Ok(0),
+            command => self.nested(|it| run(it, command)),
         }
-        if rest.is_empty() {
-            return Ok(0);
-        }
-        if assignments.is_empty() {
-            return self.nested(|it| it.dispatch(rest));
-        }
-        self.subshell(|machine| {
-            for (name, value) in assignments {
-                machine.assign(name, value)?;
+    }
+
+    fn sudo(&mut self, words: &[String]) -> Status {
+        let options = Options::parse_until(words, "u,user= g= E H i s n S", 0)?;
+        let inherits = if options.has("E") {
+            Inherits::Exports
+        } else {
+            Inherits::Login
+        };
+        self.spawn(inherits, |it| it.run_with_environment(&options.operands))
+    }
+
+    fn env(&mut self, words: &[String]) -> Status {
+        let options = Options::parse_until(words, "i u=", 0)?;
+        let inherits = if options.has("i") {
+            Inherits::Nothing
+        } else {
+            Inherits::Exports
+        };
+        self.spawn(inherits, |machine| {
+            for name in options.values("u") {
+                machine.state.scope.unset(name);
             }
-            machine.dispatch(rest)
+            let status = machine.run_with_environment(&options.operands);
+            if options.operands.iter().all(|it| it.contains('=')) {
+                return machine.print_environment();
+            }
+            status
         })
     }
 
     /// Only waits take simulated time, so the limit can end a command only there.
     fn timeout(&mut self, words: &[String]) -> Status {
-        let operands = Options::parse_until(words, TIMEOUT, 0)?.operands;
-        let limit = operands.first().ok_or("usage: timeout SECONDS COMMAND")?;
-        expand::check_set(&[limit])?;
-        let limit = clock::duration(limit)?;
+        let mut options = Options::parse_until(words, TIMEOUT, 0)?;
+        let limit = options.shift("a duration")?;
+        expand::check_set(&[&limit])?;
+        let limit = clock::duration(&limit)?;
         let own = if limit == SimSpan::ZERO {
             SimTime::NEVER
         } else {
             self.now() + limit
         };
+        let signal = options.value("s").unwrap_or("TERM").to_uppercase();
+        let ended = match (
+            signal.trim_start_matches("SIG"),
+            options.has("preserve-status"),
+        ) {
+            ("9" | "KILL", _) => KILLED,
+            ("15" | "TERM", true) => TERMINATED,
+            ("15" | "TERM" | "2" | "INT", false) => TIMED_OUT,
+            _ => return Err(format!("timeout: the signal `{signal}` is not supported").into()),
+        };
 
         let outer = self.deadline;
         self.deadline = outer.min(own);
-        let status = self.transparent(words, TIMEOUT, 1);
+        let status = self.run_program(&options.operands);
         self.deadline = outer;
+        if self.followed.take().or(self.state.watch.take()).is_some() {
+            return Err("`timeout` cannot end a command that watches or follows".into());
+        }
         match status {
-            Err(Stop::TimedOut) if own < outer => Ok(TIMED_OUT),
+            Err(Stop::TimedOut) if own < outer => Ok(ended),
             other => other,
         }
     }
 
     fn su(&mut self, words: &[String]) -> Status {
-        match Options::parse(words, "c,command= l,login s=")?.value("c") {
-            Some(text) => self.subshell(|it| it.script(text)),
-            None => Ok(0),
-        }
-    }
-
-    fn shell(&mut self, words: &[String]) -> Status {
-        let mut options = Options::parse_until(words, "c l,login e u x i s o=", 0)?;
-        let text = if options.has("c") {
-            let text = options.shift("a command")?;
-            // This one would be `$0`.
-            let _name = options.shift("");
-            text
-        } else if let Ok(path) = options.shift("") {
-            self.read_file(&path)?
+        let options = Options::parse(words, "c,command= l,login s=")?;
+        let is_login = options.has("l") || options.operands.iter().any(|it| it == "-");
+        let inherits = if is_login {
+            Inherits::Login
         } else {
-            self.stdin.take().unwrap_or_default()
+            Inherits::Exports
         };
-        self.subshell(|machine| {
-            machine.begin_process(Switches {
-                exits_on_error: options.has("e"),
-                is_pipefail: options.value("o") == Some("pipefail"),
-            });
-            machine.with_arguments(&options.operands, |it| it.script(&text))
+        options.value("c").map_or(Ok(0), |text| {
+            self.spawn(inherits, |it| it.run_shell(Switches::default(), &[], text))
         })
     }
 
+    fn shell(&mut self, words: &[String]) -> Status {
+        let mut switches = Switches::default();
+        let mut given = Vec::new();
+        let operands = switches.apply(&words[1..], &mut |option| {
+            given.push(option.to_owned());
+            is_in(option, "c s l i --login --norc --noprofile")
+        })?;
+        let operands = operands
+            .strip_prefix(&["--".to_owned()])
+            .unwrap_or(operands);
+        let has = |option| given.iter().any(|it| it == option);
+        let (text, arguments) = match operands {
+            [text, arguments @ ..] if has("c") => (text.clone(), arguments.to_vec()),
+            [] if has("c") => return Err(invalid("-c needs a command")),
+            [path, ..] if !has("s") => (self.read_file(path)?, operands.to_vec()),
+            _ => (
+                self.stdin.take().unwrap_or_default(),
+                [&words[..1], operands].concat(),
+            ),
+        };
+        expand::check_set(
+            arguments
+                .first()
+                .filter(|it| expand::vanishes(it))
+                .as_slice(),
+        )?;
+        self.run_shell(switches, &arguments, &text)
+    }
+
+    /// Unless it has `-n`, it reads all of its input, such as the remaining lines of a loop.
     fn ssh(&mut self, words: &[String]) -> Status {
         let mut options = Options::parse_until(words, SSH, 1)?;
         let host = options.shift("a host")?;
         let host = host.rsplit('@').next().unwrap_or_default();
-        match &options.operands[..] {
-            [] => self.on_host(host, &["sh".to_owned()]),
-            words => self.on_host(host, &["sh".to_owned(), "-c".to_owned(), words.join(" ")]),
-        }
+        let kept = if options.has("n") {
+            self.stdin.take()
+        } else {
+            self.stdin.as_ref().map(|_| String::new())
+        };
+        let status = match &options.operands[..] {
+            [] => self.on_host(host, &[], &["sh".to_owned()]),
+            words => self.on_host(
+                host,
+                &[],
+                &["sh".to_owned(), "-c".to_owned(), words.join(" ")],
+            ),
+        };
+        self.stdin = kept;
+        status
     }
 
-    /// Runs a command on a host. An interactive shell makes it the current host.
-    pub(super) fn on_host(&mut self, host: &str, command: &[String]) -> Status {
+    /// Runs a command on a host, with these assignments in its environment. An interactive shell makes it the current host.
+    pub(super) fn on_host(
+        &mut self,
+        host: &str,
+        environment: &[String],
+        command: &[String],
+    ) -> Status {
         let is_interactive = self.stdin.is_none()
             && command
                 .first()
@@ -148,51 +216,13 @@ impl Machine<'_> {
             return self.reply(Reply::confirmation(sentence));
         }
         self.check_host(host)?;
-        self.subshell(|machine| {
-            machine.state.host = Some(host.to_owned());
+        let here = self.state.host.replace(host.to_owned());
+        let status = self.spawn(Inherits::Login, |machine| {
+            machine.run_with_environment(environment)?;
             machine.dispatch(command)
-        })
-    }
-
-    fn xargs(&mut self, words: &[String]) -> Status {
-        let options = Options::parse_until(words, "I= n= L= P= r,no-run-if-empty t", 0)?;
-        let text = self.read_stdin("xargs")?;
-        work::spend(text.len(), 2 * work::ITEM)?;
-        let echo = ["echo".to_owned()];
-        let command = Some(&options.operands[..]).filter(|it| !it.is_empty());
-        let command = command.unwrap_or(&echo);
-        let split = |text: &str| shell_words::split(text).map_err(|_| "xargs: unclosed quote");
-        let lines = text.lines().map(str::trim).filter(|it| !it.is_empty());
-        let mut commands = Vec::new();
-        if let Some(mark) = options.value("I").filter(|it| !it.is_empty()) {
-            for line in lines {
-                let bytes = |it: &String| it.len() + it.matches(mark).count() * line.len() + 32;
-                work::spend(command.iter().map(bytes).sum(), work::BYTE)?;
-                commands.push(command.iter().map(|it| it.replace(mark, line)).collect());
-            }
-        } else {
-            let groups: Vec<Vec<String>> = match options.number::<usize>("L")? {
-                Some(1) => lines.map(split).collect::<Result<_, _>>()?,
-                Some(_) => return Err("xargs: only `-L 1` is supported".into()),
-                None => {
-                    let size = options.number("n")?.unwrap_or(usize::MAX).max(1);
-                    split(&text)?.chunks(size).map(<[_]>::to_vec).collect()
-                }
-            };
-            for group in groups {
-                work::spend(command.iter().map(|it| it.len() + 32).sum(), work::BYTE)?;
-                commands.push([command, &group].concat());
-            }
-        }
-        let mut status = 0;
-        for command in commands {
-            self.step()?;
-            let result = self.nested(|it| it.dispatch(&command));
-            if self.survive(result, Handling::Unhandled)? != 0 {
-                status = XARGS_FAILED;
-            }
-        }
-        Ok(status)
+        });
+        self.state.host = here;
+        status
     }
 
     fn watch(&mut self, words: &[String]) -> Status {
@@ -204,12 +234,16 @@ impl Machine<'_> {
         self.start_watch(options.operands.join(" "), every.unwrap_or(WATCH_INTERVAL))
     }
 
-    /// Treats `while true; do …; sleep N; done` as `watch`. `None` for any other loop.
+    /// Treats `while true; do …; sleep N; done` as `watch`. `None` for any other loop, and under
+    /// `timeout`.
     pub(super) fn endless_loop(
         &mut self,
         condition: &CompoundList,
         body: &CompoundList,
     ) -> Option<Status> {
+        if self.deadline != SimTime::NEVER {
+            return None;
+        }
         let texts =
             |list: &CompoundList| -> Vec<_> { list.0.iter().map(|it| it.0.to_string()).collect() };
         let body = texts(body);

@@ -20,6 +20,7 @@ pub(crate) use broker::Broker;
 pub(crate) use broker::meters::{Meters, Timer, Traffic};
 pub(crate) use broker::retention::RETENTION_DELAY;
 pub(crate) use controller::Controller;
+pub(crate) use controller::placement::RackList;
 pub(super) use controller::quorum::NO_CONTROLLER;
 pub(crate) use controller::reassign::ReassignFailure;
 pub(crate) use monitoring::{LeaderState, ReplicaState};

@@ -193,7 +193,7 @@ pub enum Command {
     Roll(BrokerIndex),
     /// A restart that waits for earlier ones of its kind, and for every ISR to be full.
     RestartInTurn(BrokerIndex),
-    /// Ends a producer's burst, and returns it to its previous rate.
+    /// Marks the end of a producer's burst, which its schedule already has.
     RevertRate(ProducerIndex),
     DelayRequest(RequestDelay),
     /// Sets or removes the middlebox between two endpoints.
@@ -440,6 +440,8 @@ pub enum Inquiry {
         topics: Vec<TopicIndex>,
         /// The target brokers, in ascending order.
         brokers: Vec<BrokerIndex>,
+        /// False with `--disable-rack-aware`.
+        is_rack_aware: bool,
     },
     /// `kafka-configs.sh --describe` of these brokers, in order; `None` is the cluster default.
     DescribeBrokerConfigs(Vec<Option<BrokerIndex>>),

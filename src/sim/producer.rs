@@ -47,8 +47,8 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
 use crate::sim::view::unsent::Unsent;
-use crate::sim::workload::LoadKeys;
 use crate::sim::workload::replay::{INBOX_RECORDS_MAX, ReplayPosition, Replayed};
+use crate::sim::workload::{GivenRate, LoadKeys};
 
 /// Limit on one producer's actions at one instant. More means a loop that takes no simulated time.
 const ACTIONS_AT_ONE_MOMENT_MAX: u32 = 100_000;
@@ -88,10 +88,7 @@ pub struct Producer {
     /// By load index: the read position in the topic that the load replays.
     replays: Vec<ReplayPosition>,
     earlier: EarlierTotals,
-    /// The rate that a command gave its process, in millionths of records per second.
-    rate_set: Option<u64>,
-    /// The rates with an end that are in force, the oldest first.
-    bursts: Vec<rate::Burst>,
+    rate: GivenRate,
 }
 
 /// Whether another client follows when the present one is closed.
@@ -150,8 +147,7 @@ impl Producer {
             next_client: NextClient::None,
             earlier: EarlierTotals::default(),
             scrapes: ScrapeSchedule::new(producer.monitor),
-            rate_set: None,
-            bursts: Vec::new(),
+            rate: GivenRate::default(),
         }
     }
 
@@ -369,13 +365,12 @@ impl Producer {
         self.process_start = ctx.now;
         self.state = ProcessState::Running;
         self.scrapes.go_on(ctx.now, monitor::EarliestScrape::Now);
-        self.rate_set = self.burst_rate();
         self.replays.fill(ReplayPosition::default());
         let application =
             Application::new(ctx.config, (self.me, &self.keys), ctx.now, self.incarnation);
         let application = self.application.insert(application);
-        if self.rate_set.is_some() {
-            application.set_rate(self.rate_set, ctx.now);
+        if self.rate.at(ctx.now).is_some() {
+            application.set_rate(&self.rate, ctx.now);
         }
         self.start_source(ctx);
         self.start_client(ctx);
@@ -411,6 +406,7 @@ impl Producer {
                 if self.state != ProcessState::Exited {
                     self.end_process(ctx, ProcessState::Exited);
                 }
+                self.rate.lasting = None;
                 self.start_process(ctx);
             }
         }

@@ -1,11 +1,13 @@
 //! The load generators of simulated applications: keys, value sizes and the time between records.
 
+mod given_rate;
 mod keys;
 mod pace;
 pub(crate) mod payload;
 pub(super) mod replay;
 mod tally;
 
+pub(crate) use given_rate::GivenRate;
 pub(crate) use keys::{HashedKey, KeySource, KeyTable, Target};
 pub(crate) use pace::{Pace, Step};
 pub(crate) use tally::{KeyTallies, KeyTally};

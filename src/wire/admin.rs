@@ -12,6 +12,7 @@ use kafka_protocol::messages::{
     DeleteTopicsRequest, DeleteTopicsResponse,
 };
 use kafka_protocol::protocol::StrBytes;
+use uuid::Uuid;
 
 use super::configs;
 use super::context::{Code, Context, Plan, repeated, text};
@@ -224,10 +225,20 @@ pub(super) fn delete_topics(
     request: DeleteTopicsRequest,
 ) -> Plan<DeleteTopicsResponse> {
     Plan::read(move |context| {
-        let results = request.topic_names.into_iter().map(|name| {
-            let mut result = DeletableTopicResult::default();
-            (result.error_code, result.error_message) = status(&delete(context, &name));
-            result.with_name(Some(name))
+        let named = request
+            .topic_names
+            .into_iter()
+            .map(|it| (Some(it), Uuid::nil()));
+        let topics = request.topics.into_iter().map(|it| (it.name, it.topic_id));
+        let results = named.chain(topics).map(|(name, id)| {
+            let name = name.or_else(|| Some(context.topic_name(context.topic_with_id(id)?)));
+            let deleted = match &name {
+                Some(name) => delete(context, name),
+                None => Err(Code::from(ResponseError::UnknownTopicId).into()),
+            };
+            let mut result = DeletableTopicResult::default().with_topic_id(id);
+            (result.error_code, result.error_message) = status(&deleted);
+            result.with_name(name)
         });
         DeleteTopicsResponse::default().with_responses(results.collect())
     })

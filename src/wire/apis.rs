@@ -22,6 +22,9 @@ use crate::kafka::error::ErrorCode;
 use crate::kafka::transaction::TransactionVersion;
 use crate::sim::external::{ExternalRequest, Request};
 
+/// The most keys or groups in one request.
+const BATCHED_MAX: usize = 1_000;
+
 /// An encoded response; `None` if it cannot be encoded in the request's version.
 type Body = Option<BytesMut>;
 /// Decodes a request and handles it. Without a context, it only decodes.
@@ -45,7 +48,7 @@ macro_rules! apis {
     };
 }
 
-// Later versions name topics by id, or batch several groups or keys. All clients fall back.
+// Later versions mostly name topics by id. No client that was tried needs one of them.
 apis! {
     // librdkafka compresses only if version 0 is listed. As in Kafka 4, those below 3 are refused.
     Produce 0..=12 => produce::produce,
@@ -53,8 +56,8 @@ apis! {
     ListOffsets 1..=8 => fetch::list_offsets,
     Metadata 0..=12 => metadata::metadata,
     OffsetCommit 2..=8 => offsets::commit,
-    OffsetFetch 1..=7 => offsets::fetch,
-    FindCoordinator 0..=3 => transactions::find_coordinator,
+    OffsetFetch 1..=9 => offsets::fetch,
+    FindCoordinator 0..=6 => transactions::find_coordinator,
     JoinGroup 0..=9 => groups::join,
     Heartbeat 0..=4 => groups::heartbeat,
     LeaveGroup 0..=5 => groups::leave,
@@ -64,7 +67,7 @@ apis! {
     SaslHandshake 0..=1 => unsupported::sasl_handshake,
     ApiVersions 0..=4 => api_versions,
     CreateTopics 2..=7 => admin::create_topics,
-    DeleteTopics 1..=5 => admin::delete_topics,
+    DeleteTopics 1..=6 => admin::delete_topics,
     DeleteRecords 0..=2 => partition_admin::delete_records,
     InitProducerId 0..=5 => transactions::init_producer_id,
     OffsetForLeaderEpoch 2..=4 => fetch::end_of_epoch,
@@ -101,8 +104,7 @@ fn handle<Q: Decodable, R: Encodable + 'static>(
 }
 
 fn encoded<R: Encodable + 'static>(plan: Plan<R>) -> Plan<Body> {
-    Plan::new(plan.request, |context, request| {
-        let response = (plan.finish)(context, request);
+    plan.map(|context, response| {
         let mut body = BytesMut::new();
         response.encode(&mut body, context.version).ok()?;
         Some(body)
@@ -154,7 +156,7 @@ pub(crate) fn check_frame(frame: &[u8]) {
 pub(super) fn accept(
     context: &mut Context<'_>,
     mut frame: Bytes,
-) -> Result<(ExternalRequest, Accepted), String> {
+) -> Result<(Vec<ExternalRequest>, Accepted), String> {
     let (api, mut header, lengths) = read_header(&mut frame)?;
     let key = api.key;
     let version = header.request_api_version;
@@ -169,12 +171,17 @@ pub(super) fn accept(
         let error = ErrorCode::UnsupportedVersion as i16;
         encoded(Plan::read(move |it| versions(it).with_error_code(error)))
     };
+    if plan.requests.len() > BATCHED_MAX {
+        return Err(format!(
+            "a {key:?} request has more than {BATCHED_MAX} keys or groups"
+        ));
+    }
     let accepted = Accepted {
         key,
         header,
         finish: plan.finish,
     };
-    Ok((plan.request, accepted))
+    Ok((plan.requests, accepted))
 }
 
 impl Accepted {
@@ -182,13 +189,13 @@ impl Accepted {
     pub(super) fn respond(
         self,
         context: &mut Context<'_>,
-        request: Request,
+        requests: Vec<Request>,
     ) -> Result<Option<Bytes>, String> {
         let key = self.key;
         let version = self.header.request_api_version;
         context.version = version;
-        let is_unanswered = request.is_unanswered();
-        let body = (self.finish)(context, request);
+        let is_unanswered = requests.iter().any(Request::is_unanswered);
+        let body = (self.finish)(context, &mut requests.into_iter());
         if context.must_close {
             return Err("a Produce request with acks=0 failed".to_owned());
         }

@@ -70,23 +70,51 @@ pub(super) fn unix_time() -> Duration {
         .unwrap_or_default()
 }
 
-/// Builds a response from the request that the engine has completed.
-pub(super) type Finish<R> = Box<dyn FnOnce(&mut Context<'_>, Request) -> R>;
+/// Builds a response from the requests that the engine has completed.
+pub(super) type Finish<R> = Box<dyn FnOnce(&mut Context<'_>, &mut Completed) -> R>;
+pub(super) type Completed = std::vec::IntoIter<Request>;
 
-/// A handler's result: the request for the engine, and the function that builds the response.
+/// A handler's result: its requests for the engine, and the function that builds the response.
 pub(super) struct Plan<R> {
-    pub(super) request: ExternalRequest,
+    /// There is at least one.
+    pub(super) requests: Vec<ExternalRequest>,
     pub(super) finish: Finish<R>,
 }
 
-impl<R> Plan<R> {
+impl<R: 'static> Plan<R> {
     pub(super) fn new(
         request: ExternalRequest,
         finish: impl FnOnce(&mut Context<'_>, Request) -> R + 'static,
     ) -> Self {
         Self {
-            request,
-            finish: Box::new(finish),
+            requests: vec![request],
+            finish: Box::new(|context, done| {
+                finish(context, done.next().expect("each request is completed"))
+            }),
+        }
+    }
+
+    /// For a batch of groups or keys, each of which the engine handles as one request.
+    pub(super) fn all(plans: impl Iterator<Item = Self>) -> Plan<Vec<R>> {
+        let (requests, parts): (Vec<_>, Vec<_>) = plans.map(|it| (it.requests, it.finish)).unzip();
+        if parts.is_empty() {
+            return Plan::read(|_| Vec::new());
+        }
+        Plan {
+            requests: requests.into_iter().flatten().collect(),
+            finish: Box::new(|context, done| {
+                parts.into_iter().map(|it| it(context, done)).collect()
+            }),
+        }
+    }
+
+    pub(super) fn map<T>(self, change: impl FnOnce(&mut Context<'_>, R) -> T + 'static) -> Plan<T> {
+        Plan {
+            requests: self.requests,
+            finish: Box::new(|context, done| {
+                let response = (self.finish)(context, done);
+                change(context, response)
+            }),
         }
     }
 

@@ -6,8 +6,12 @@ use kafka_protocol::ResponseError;
 use kafka_protocol::messages::offset_commit_response::{
     OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
+use kafka_protocol::messages::offset_fetch_request::{
+    OffsetFetchRequestGroup, OffsetFetchRequestTopic, OffsetFetchRequestTopics,
+};
 use kafka_protocol::messages::offset_fetch_response::{
-    OffsetFetchResponsePartition, OffsetFetchResponseTopic,
+    OffsetFetchResponseGroup, OffsetFetchResponsePartition, OffsetFetchResponsePartitions,
+    OffsetFetchResponseTopic, OffsetFetchResponseTopics,
 };
 use kafka_protocol::messages::{
     OffsetCommitRequest, OffsetCommitResponse, OffsetFetchRequest, OffsetFetchResponse, TopicName,
@@ -17,6 +21,9 @@ use super::context::{Code, Context, Plan, code, text};
 use super::groups::{exchange, identity};
 use crate::sim::external::{Commit, ConsumerRequest, ConsumerResponse, Details, ExternalRequest};
 use crate::sim::ids::{GroupIndex, PartitionIndex};
+
+/// The first version of `OffsetFetch` with several groups.
+const BATCHED_GROUPS: i16 = 8;
 
 /// The default of `offset.metadata.max.bytes`.
 const METADATA_BYTES_MAX: usize = 4096;
@@ -87,13 +94,14 @@ pub(super) fn commit(
 /// The requested partitions by topic and number; `None` for one that does not exist.
 type Wanted = BTreeMap<TopicName, Vec<(i32, Option<PartitionIndex>)>>;
 
+/// `topics` is `None` for all partitions with a committed offset.
 fn wanted(
     context: &mut Context<'_>,
-    request: &OffsetFetchRequest,
+    topics: Option<&[OffsetFetchRequestTopics]>,
     group: Option<GroupIndex>,
 ) -> Wanted {
     let mut wanted = Wanted::new();
-    for topic in request.topics.iter().flatten() {
+    for topic in topics.into_iter().flatten() {
         let found = |it: &i32| (*it, context.partition(&topic.name, *it).ok());
         let partitions = topic.partition_indexes.iter().map(found);
         wanted
@@ -101,7 +109,7 @@ fn wanted(
             .or_default()
             .extend(partitions);
     }
-    let all = group.filter(|_| request.topics.is_none());
+    let all = group.filter(|_| topics.is_none());
     for index in all.map_or_else(Vec::new, |it| context.simulation().committed_partitions(it)) {
         let topic = wanted.entry(context.topic_name(index.name().topic));
         topic
@@ -115,12 +123,55 @@ pub(super) fn fetch(
     context: &mut Context<'_>,
     request: OffsetFetchRequest,
 ) -> Plan<OffsetFetchResponse> {
-    let group = context.group(&request.group_id);
-    let wanted = wanted(context, &request, group.ok());
-    let partitions = wanted.values().flatten().filter_map(|it| it.1).collect();
-    let details = Details::OffsetFetch {
-        requires_stable: request.require_stable,
+    let requires_stable = request.require_stable;
+    let response = OffsetFetchResponse::default();
+    if context.version >= BATCHED_GROUPS {
+        let groups = request.groups.into_iter();
+        let plans = groups.map(|it| fetch_group(context, it, requires_stable));
+        return Plan::all(plans).map(|_, all| response.with_groups(all));
+    }
+
+    let batched = |it: OffsetFetchRequestTopic| {
+        let topic = OffsetFetchRequestTopics::default().with_name(it.name);
+        topic.with_partition_indexes(it.partition_indexes)
     };
+    let group = OffsetFetchRequestGroup::default()
+        .with_group_id(request.group_id)
+        .with_topics(
+            request
+                .topics
+                .map(|it| it.into_iter().map(batched).collect()),
+        );
+    fetch_group(context, group, requires_stable).map(|_, group| {
+        let topics = group.topics.into_iter().map(unbatched).collect();
+        response
+            .with_error_code(group.error_code)
+            .with_topics(topics)
+    })
+}
+
+fn unbatched(topic: OffsetFetchResponseTopics) -> OffsetFetchResponseTopic {
+    let partitions = topic.partitions.into_iter().map(|it| {
+        OffsetFetchResponsePartition::default()
+            .with_partition_index(it.partition_index)
+            .with_error_code(it.error_code)
+            .with_committed_offset(it.committed_offset)
+            .with_committed_leader_epoch(it.committed_leader_epoch)
+            .with_metadata(it.metadata)
+    });
+    let unbatched = OffsetFetchResponseTopic::default().with_name(topic.name);
+    unbatched.with_partitions(partitions.collect())
+}
+
+fn fetch_group(
+    context: &mut Context<'_>,
+    request: OffsetFetchRequestGroup,
+    requires_stable: bool,
+) -> Plan<OffsetFetchResponseGroup> {
+    let group = context.group(&request.group_id);
+    let wanted = wanted(context, request.topics.as_deref(), group.ok());
+    let partitions = wanted.values().flatten().filter_map(|it| it.1).collect();
+    let details = Details::OffsetFetch { requires_stable };
     let ask = group.map(|it| ConsumerRequest::Committed(it, partitions));
     let ask = ask.map(|it| ExternalRequest::Consumer(it, details));
     Plan::unless_refused(ask, move |context, done| {
@@ -133,7 +184,7 @@ pub(super) fn fetch(
                 let known = index.and_then(|it| all.get(&it));
                 known.map_or(Ok(None), |it| it.clone().map_err(Code::from))
             });
-            let mut response = OffsetFetchResponsePartition::default()
+            let mut response = OffsetFetchResponsePartitions::default()
                 .with_partition_index(number)
                 .with_error_code(code(&offset))
                 .with_committed_offset(-1);
@@ -147,10 +198,12 @@ pub(super) fn fetch(
             response
         };
         let topics = wanted.into_iter().map(|(name, partitions)| {
-            let topic = OffsetFetchResponseTopic::default().with_name(name);
+            let topic = OffsetFetchResponseTopics::default().with_name(name);
             topic.with_partitions(partitions.into_iter().map(partition).collect())
         });
-        let response = OffsetFetchResponse::default().with_topics(topics.collect());
-        response.with_error_code(code(&offsets))
+        OffsetFetchResponseGroup::default()
+            .with_group_id(request.group_id)
+            .with_topics(topics.collect())
+            .with_error_code(code(&offsets))
     })
 }

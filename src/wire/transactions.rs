@@ -5,6 +5,7 @@ use kafka_protocol::ResponseError;
 use kafka_protocol::messages::add_partitions_to_txn_response::{
     AddPartitionsToTxnPartitionResult, AddPartitionsToTxnTopicResult,
 };
+use kafka_protocol::messages::find_coordinator_response::Coordinator;
 use kafka_protocol::messages::txn_offset_commit_response::{
     TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
@@ -14,6 +15,7 @@ use kafka_protocol::messages::{
     FindCoordinatorResponse, InitProducerIdRequest, InitProducerIdResponse, ProducerId,
     TxnOffsetCommitRequest, TxnOffsetCommitResponse,
 };
+use kafka_protocol::protocol::StrBytes;
 
 use super::context::{Code, Context, Plan, code, unsigned};
 use super::groups::identity;
@@ -24,6 +26,8 @@ use crate::sim::external::{
     CoordinatorKey, Details, ExternalRequest, KnownErrors, Owner, Request, TxnAnswer, TxnAsk,
 };
 
+/// The first version of `FindCoordinator` with several keys.
+const BATCHED_KEYS: i16 = 4;
 /// The first version of `EndTxn` and `TxnOffsetCommit` under transaction version 2.
 const TRANSACTIONS_V2: i16 = 5;
 
@@ -70,22 +74,37 @@ pub(super) fn find_coordinator(
     context: &mut Context<'_>,
     request: FindCoordinatorRequest,
 ) -> Plan<FindCoordinatorResponse> {
-    let key = match request.key_type {
-        0 => context.group(&request.key).map(CoordinatorKey::Group),
-        1 => Ok(CoordinatorKey::Transaction(request.key.as_str().into())),
+    let response = FindCoordinatorResponse::default();
+    if context.version < BATCHED_KEYS {
+        return coordinator(context, request.key_type, request.key).map(|_, it| {
+            let response = response
+                .with_error_code(it.error_code)
+                .with_node_id(it.node_id);
+            response.with_host(it.host).with_port(it.port)
+        });
+    }
+    let keys = request.coordinator_keys.into_iter();
+    let plans = keys.map(|it| coordinator(context, request.key_type, it));
+    Plan::all(plans).map(|_, all| response.with_coordinators(all))
+}
+
+fn coordinator(context: &mut Context<'_>, key_type: i8, name: StrBytes) -> Plan<Coordinator> {
+    let key = match key_type {
+        0 => context.group(&name).map(CoordinatorKey::Group),
+        1 => Ok(CoordinatorKey::Transaction(name.as_str().into())),
         _ => Err(ResponseError::InvalidRequest.into()),
     };
     let ask = key.map(|it| transactional(context, TxnAsk::FindCoordinator(it), 0, 0));
     Plan::unless_refused(ask, |context, done| {
         let answer = answer(done);
-        let response = FindCoordinatorResponse::default();
+        let found = Coordinator::default().with_key(name);
         let Ok(TxnAnswer::Coordinator(broker)) = answer else {
-            let response = response.with_node_id(BrokerId(-1)).with_port(-1);
-            return response.with_error_code(code(&answer));
+            let found = found.with_node_id(BrokerId(-1)).with_port(-1);
+            return found.with_error_code(code(&answer));
         };
         let (host, port) = context.address(broker);
-        let response = response.with_node_id(context.broker_id(broker));
-        response.with_host(host).with_port(port)
+        let found = found.with_node_id(context.broker_id(broker));
+        found.with_host(host).with_port(port)
     })
 }
 

@@ -6,6 +6,7 @@ mod diff;
 mod first_scenario;
 mod formats;
 mod keys;
+mod ordinary_input;
 mod outputs;
 mod plain;
 mod report_api;

@@ -1,5 +1,6 @@
 //! Tests of the simulated clients, brokers and network.
 
+mod bursts;
 mod cases;
 mod determinism;
 mod fleets;

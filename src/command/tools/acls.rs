@@ -27,7 +27,7 @@ const USAGE: &str =
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags of Kafka's tool")]
 pub(crate) struct KafkaAcls {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Accepted for compatibility; the address is ignored

@@ -16,7 +16,7 @@ const RANGES: &str = include_str!("api_versions.txt");
 /// Flags of `BrokerApiVersionsCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaBrokerApiVersions {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
 }

@@ -37,7 +37,7 @@ const TIMED_OUT: &str = "ERROR Error processing message, terminating consumer pr
 /// Flags of `ConsoleConsumer`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaConsoleConsumer {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Topic name

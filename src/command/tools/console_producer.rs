@@ -15,7 +15,7 @@ const READER_PROPERTIES: [&str; 4] = ["ignore.error", "key.separator", "null.mar
 /// Flags of `ConsoleProducer`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaConsoleProducer {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Topic name

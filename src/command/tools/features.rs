@@ -22,7 +22,7 @@ const METADATA_VERSIONS_3: [&str; 7] = [
 /// Flags of `FeatureCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaFeatures {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Query the controllers directly; the address is ignored

@@ -25,7 +25,7 @@ const NO_MATCH: &str = "Error occurred: Could not match any topic-partitions wit
 /// Flags of `GetOffsetShell`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaGetOffsets {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Topic name or regular expression

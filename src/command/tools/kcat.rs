@@ -18,7 +18,7 @@ const NO_BROKER: &str = "Local: Broker transport failure";
 #[derive(Debug, clap::Args)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags of the real tool")]
 pub(crate) struct Kcat {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(short = 'b', value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// List metadata

@@ -38,7 +38,7 @@ struct ListedPartition {
 /// Flags of `LeaderElectionCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaLeaderElection {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Election type

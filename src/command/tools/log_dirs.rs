@@ -20,7 +20,7 @@ const QUERYING: &str = "Querying brokers for log directories information";
 /// Flags of `LogDirsCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaLogDirs {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Show the size of each replica

@@ -24,7 +24,7 @@ const NO_DIRECTORY: &str = "AAAAAAAAAAAAAAAAAAAAAA";
 /// Flags of `MetadataQuorumCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaMetadataQuorum {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Query the controllers directly; the address is ignored

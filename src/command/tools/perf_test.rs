@@ -32,7 +32,7 @@ const NANOS_PER_MILLI: u64 = 1_000_000;
 /// Flags of `ProducerPerformance`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaProducerPerfTest {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Topic name

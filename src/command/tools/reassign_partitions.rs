@@ -33,7 +33,7 @@ const USAGE: &str = "usage: kafka-reassign-partitions.sh (--execute [--throttle 
     reason = "the actions of Kafka's tool are flags, and it counts them itself"
 )]
 pub(crate) struct KafkaReassignPartitions {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Start the reassignment
@@ -57,6 +57,9 @@ pub(crate) struct KafkaReassignPartitions {
     /// Target broker ids, such as 1,2,3
     #[arg(long, value_name = "B,…")]
     broker_list: Option<String>,
+    /// Propose replicas without regard to racks
+    #[arg(long)]
+    disable_rack_aware: bool,
     /// Reassignment plan, as inline JSON instead of a file name
     #[arg(long, value_name = "JSON")]
     reassignment_json_file: Option<String>,

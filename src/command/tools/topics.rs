@@ -22,7 +22,7 @@ pub(crate) const LIST_LINE: &str = "kafka-topics.sh --list";
     reason = "the actions of Kafka's tool are flags, and it counts them itself"
 )]
 pub(crate) struct KafkaTopics {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     /// Increase a topic's partition count

@@ -20,7 +20,7 @@ const HANGING_USAGE: &str = "usage: kafka-transactions.sh find-hanging (--broker
 /// Flags of `TransactionsCommand`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct KafkaTransactions {
-    /// Accepted for compatibility; the address is ignored
+    /// Brokers to connect to first; one of them must be reachable
     #[arg(long, value_name = "HOST:PORT")]
     bootstrap_server: Option<String>,
     #[command(subcommand)]

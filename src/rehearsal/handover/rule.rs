@@ -171,12 +171,6 @@ impl<'a> Rule<'a> {
     ) -> bool {
         let survey = self.survey;
         match (standing, property) {
-            // The simulated `--generate` ignores racks, which is no fault of the runbook.
-            (Standing::WeakerDurability, Property::Replicas(_)) => {
-                let mut entries = survey.entries.iter();
-                safety::compare(property, value, &survey.healthy) == Some(Ordering::Less)
-                    || !entries.any(|it| it.has_verb(Verb::GenerateReassignment))
-            }
             // What a client needs that the scenario lacks is unknown.
             (Standing::WiderAccess, Property::Acl(acl)) => {
                 safety::widens_access(acl, value) || !property.hosts(survey.simulation).is_empty()

@@ -38,10 +38,10 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             Kind::Table(&SCENARIO),
             "title, duration and other run settings",
         ),
-        required(
+        optional(
             "cluster",
             Kind::Table(&CLUSTER),
-            "broker and network defaults",
+            "broker and network defaults; needed unless there are [[broker]] tables",
         ),
         optional(
             "broker",

@@ -183,7 +183,7 @@ impl Machine<'_> {
             [_, command @ .., _] => command.iter().map(|it| it.replace("{}", &file)).collect(),
             [_] => return Err(usage()),
         };
-        self.nested(|it| it.dispatch(&command))
+        self.run_program(&command)
     }
 
     /// [`Self::broker_of`], and its log directory.

@@ -127,7 +127,7 @@ impl Machine<'_> {
             }
             TOOL_HOST.clone_into(&mut host);
         }
-        self.in_container(&host, &options.operands)
+        self.in_container(&host, &options)
     }
 
     fn docker_ps(&mut self, words: &[String], is_compose: bool) -> Status {

@@ -68,7 +68,7 @@ impl Machine<'_> {
         match verb.as_str() {
             "exec" => {
                 let pod = options.shift("a pod")?;
-                self.in_container(pod.rsplit('/').next().unwrap_or(&pod), &options.operands)
+                self.in_container(pod.rsplit('/').next().unwrap_or(&pod), &options)
             }
             "events" => self.print_events(&options),
             "rollout history" => self.history(&mut options),

@@ -5,6 +5,7 @@ use super::{Control, Phase, Seen};
 use crate::command::Kind;
 use crate::logs::processes::Life;
 use crate::shell::machine::{Machine, Status, Stop, problem, unsupported};
+use crate::shell::options::Options;
 use crate::shell::tool;
 use crate::sim::config::Peer;
 use crate::sim::fact::log_event::Process;
@@ -87,7 +88,7 @@ impl Machine<'_> {
     }
 
     /// Runs a command in a container, which must be running.
-    pub(super) fn in_container(&mut self, name: &str, command: &[String]) -> Status {
+    pub(super) fn in_container(&mut self, name: &str, options: &Options) -> Status {
         let processes = self.find(name).unwrap_or_default();
         let is_ended = |it: &Process| matches!(self.see(*it).phase, Phase::Ended(_));
         if !processes.is_empty() && processes.iter().all(is_ended) {
@@ -96,7 +97,20 @@ impl Machine<'_> {
             );
             return Err(Stop::Failed(problem(&text).of_kind(Kind::Rejected)));
         }
-        self.on_host(name, command)
+        // `-e NAME` passes on the caller's value.
+        let assignment = |text: &str| {
+            let mut exported = self.state.scope.environment();
+            match exported.find(|it| it.0 == text) {
+                Some((name, it)) => Some(format!("{name}={}", it.text()?)),
+                None => text.contains('=').then(|| text.to_owned()),
+            }
+        };
+        let environment: Vec<_> = options
+            .values("e")
+            .into_iter()
+            .filter_map(assignment)
+            .collect();
+        self.on_host(name, &environment, &options.operands)
     }
 
     /// The processes that have a pod. Starting also brings back a group that is scaled to zero.

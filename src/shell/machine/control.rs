@@ -9,7 +9,11 @@ use brush_parser::ast::{
 
 use super::{DEFINITIONS_MAX, Handling, Machine, Status, Stop, unsupported};
 use crate::command::Kind;
+use crate::shell::scope::Function;
+use crate::shell::switches::Switch;
+use crate::shell::variables::DECLARERS;
 use crate::shell::{expand, support, work};
+use crate::text::pattern::is_in;
 
 /// How one pass through a part of a loop ends.
 enum Pass {
@@ -37,14 +41,17 @@ impl Machine<'_> {
         self.tested(|it| it.sequence(list, Handling::Handled))
     }
 
-    /// A background job runs at once, and has the status 0.
+    /// A background job runs at once, cannot wait, and has the status 0.
     fn sequence(&mut self, list: &CompoundList, handling: Handling) -> Status {
         let mut status = 0;
         for ast::CompoundListItem(commands, separator) in &list.0 {
             status = match separator {
                 SeparatorOperator::Sequence => self.and_or(commands, handling)?,
                 SeparatorOperator::Async => {
-                    self.subshell(|it| it.and_or(commands, handling))?;
+                    self.subshell(|it| {
+                        it.context.is_background = true;
+                        it.and_or(commands, handling)
+                    })?;
                     0
                 }
             };
@@ -149,7 +156,7 @@ impl Machine<'_> {
         let status = self.detached(|it| run(it, last));
         self.stdin = outer.flatten();
         match status {
-            Ok(0) if self.state.switches.is_pipefail => Ok(last_error),
+            Ok(0) if self.state.switches.has(Switch::Pipefail) => Ok(last_error),
             other => other,
         }
     }
@@ -172,13 +179,17 @@ impl Machine<'_> {
             }
             Command::Function(function) => {
                 let name = function.fname.value.clone();
-                let known = &self.state.functions;
+                let known = &self.state.scope.functions;
                 if known.len() >= DEFINITIONS_MAX && !known.contains_key(&name) {
                     return Err(format!("too many functions (limit: {DEFINITIONS_MAX})").into());
                 }
                 work::spend(function.to_string().len(), 10 * work::ITEM)?;
-                let body = Arc::new(function.body.0.clone());
-                self.state.functions.insert(name, body);
+                let function = Function {
+                    body: Some(Arc::new(function.body.0.clone())),
+                    is_exported: known.get(&name).is_some_and(|it| it.is_exported)
+                        || self.state.switches.has(Switch::ExportsAll),
+                };
+                self.state.scope.functions.insert(name, function);
                 Ok(0)
             }
             Command::ExtendedTest(test) => {
@@ -214,10 +225,10 @@ impl Machine<'_> {
                 Ok(0)
             }
             CompoundCommand::WhileClause(clause) | CompoundCommand::UntilClause(clause) => {
-                if let Some(status) = self.endless_loop(&clause.0, &clause.1.list) {
+                let is_while = matches!(compound, CompoundCommand::WhileClause(_));
+                if is_while && let Some(status) = self.endless_loop(&clause.0, &clause.1.list) {
                     return status;
                 }
-                let is_while = matches!(compound, CompoundCommand::WhileClause(_));
                 self.while_loop(clause, is_while)
             }
             CompoundCommand::CaseClause(_) => Err(unsupported(support::CASE)),
@@ -288,11 +299,20 @@ impl Machine<'_> {
         if let Some(word) = &command.word_or_name {
             words = self.fields(&word.value)?;
         }
+        let first = command.word_or_name.as_ref();
+        let is_declaration = first.is_some_and(|it| is_in(&it.value, DECLARERS));
         for item in command.suffix.iter().flat_map(|it| &it.0) {
             match item {
                 Item::IoRedirect(redirect) => redirects.push(redirect),
-                Item::Word(word) => words.extend(self.fields(&word.value)?),
-                Item::AssignmentWord(_, word) => words.push(self.word(&word.value)?),
+                Item::AssignmentWord(assignment, _) if is_declaration => {
+                    let (name, items, false) = self.evaluate(assignment)? else {
+                        return Err(unsupported("declare an array first, and then assign it"));
+                    };
+                    words.push(format!("{name}={}", items.concat()));
+                }
+                Item::Word(word) | Item::AssignmentWord(_, word) => {
+                    words.extend(self.fields(&word.value)?);
+                }
                 Item::ProcessSubstitution(_, inner) => {
                     let path = format!("/dev/fd/{}", words.len());
                     let text = self.substitute(|it| it.list(&inner.list))?;
@@ -301,23 +321,43 @@ impl Machine<'_> {
                 }
             }
         }
-        let outer =
-            (!words.is_empty() && !assignments.is_empty()).then(|| self.state.variables.clone());
-        for assignment in assignments {
-            self.assignment(assignment)?;
+        if words.is_empty() || assignments.is_empty() {
+            return self.assign_and_run(&assignments, &redirects, &words);
         }
+        self.state.scope.open_frame(false);
+        let status = self.assign_and_run(&assignments, &redirects, &words);
+        self.state.scope.close_frame();
+        status
+    }
+
+    /// Assignments before a command are exported, and end with it.
+    fn assign_and_run(
+        &mut self,
+        assignments: &[&ast::Assignment],
+        redirects: &[&ast::IoRedirect],
+        words: &[String],
+    ) -> Status {
+        let assign = |machine: &mut Self| {
+            assignments.iter().try_for_each(|assignment| {
+                let (name, items, is_array) = machine.evaluate(assignment)?;
+                if !words.is_empty() {
+                    machine.check_assignable(name)?;
+                    machine.state.scope.hide(name);
+                }
+                machine.store(name, items, is_array)?.is_exported |= !words.is_empty();
+                Ok::<_, Stop>(())
+            })
+        };
+        if !words.is_empty() {
+            return self.redirected(redirects, |it| assign(it).and_then(|()| it.dispatch(words)));
+        }
+
+        assign(self)?;
         // Without a command, the status is that of the last substitution.
-        if words.is_empty() && !self.context.has_substituted {
+        if !self.context.has_substituted {
             self.state.status = 0;
             self.state.hides_refusals = false;
         }
-        let status = self.redirected(&redirects, |it| match words[..] {
-            [] => Ok(it.state.status),
-            _ => it.dispatch(&words),
-        });
-        if let Some(outer) = outer {
-            self.state.variables = outer;
-        }
-        status
+        self.redirected(redirects, |it| Ok(it.state.status))
     }
 }

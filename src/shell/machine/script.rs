@@ -91,11 +91,11 @@ impl Machine<'_> {
     }
 
     fn parse(&mut self, command: &str) -> Result<Parsed, Stop> {
-        let is_set = |name: &str| self.state.variables.contains_key(name);
-        let is_own = |name| self.state.aliases.contains_key(name);
+        let is_set = |name: &str| self.state.scope.text(name).is_some();
+        let is_own = |name| self.state.scope.aliases.contains_key(name);
         let first = command.split_whitespace().next();
         let is_alias = first.is_some_and(is_own);
-        let is_function = first.is_some_and(|it| self.state.functions.contains_key(it));
+        let is_function = first.is_some_and(|it| self.state.scope.functions.contains_key(it));
         if !is_alias && !is_function && input::is_promql(command) {
             return self.parse(&format!("query {command}"));
         }

@@ -3,10 +3,12 @@
 
 use super::{Machine, Status, Stop, error_line, problem};
 use crate::command::{Kind, Missing, Problem};
+use crate::shell::switches::Switch;
 use crate::shell::{GUARD_WARNING, Halt};
 
 /// What surrounds the command that is running.
 #[derive(Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(in crate::shell) struct Context {
     /// The loops that `break` and `continue` can reach.
     pub(in crate::shell) loops: usize,
@@ -14,6 +16,19 @@ pub(in crate::shell) struct Context {
     pub(in crate::shell) is_tested: bool,
     /// Whether a word of the command has run a substitution.
     pub(super) has_substituted: bool,
+    /// Whether it is in a function or a sourced file.
+    pub(in crate::shell) can_return: bool,
+    /// Whether it belongs to a job that `&` has started.
+    pub(in crate::shell) is_background: bool,
+}
+
+impl Context {
+    pub(in crate::shell) fn of_new_shell(self) -> Self {
+        Self {
+            is_background: self.is_background,
+            ..Self::default()
+        }
+    }
 }
 
 /// Whether the script expects a command to fail, as `||`, `!` and a condition do.
@@ -55,13 +70,13 @@ impl Machine<'_> {
 
     fn fail(&mut self, problem: Problem) {
         self.transcript += &error_line(&self.masked(problem.clone()));
+        self.state.status = problem.status;
         let failure = Failure {
             problem,
             line: self.rejected.take(),
             is_silent: false,
         };
         self.add_failure(failure);
-        self.state.status = 1;
     }
 
     fn add_failure(&mut self, failure: Failure) {
@@ -118,10 +133,11 @@ impl Machine<'_> {
         let Err(Stop::Failed(problem)) = result else {
             return result;
         };
+        let status = problem.status;
         let is_discarded = self.discards(&problem);
         if handling == Handling::Unhandled && !is_discarded {
             self.fail(problem);
-            return Ok(1);
+            return Ok(status);
         }
 
         let problem = self.masked(problem);
@@ -132,7 +148,7 @@ impl Machine<'_> {
             self.state.caveats.discarded.get_or_insert(problem);
         }
         self.rejected = None;
-        Ok(1)
+        Ok(status)
     }
 
     /// Whether nobody would see this error on a real host.
@@ -170,7 +186,7 @@ impl Machine<'_> {
 
     /// Applies `set -e` to the status of a command.
     pub(super) fn exit_on_error(&mut self, status: u8) -> Status {
-        if !self.state.switches.exits_on_error || self.context.is_tested {
+        if !self.state.switches.has(Switch::ExitsOnError) || self.context.is_tested {
             return Ok(status);
         }
         if !self.is_inspecting {

@@ -10,7 +10,7 @@ mod creation;
 mod deletion;
 pub(super) mod election;
 mod growth;
-mod placement;
+pub(super) mod placement;
 pub(super) mod quorum;
 pub(super) mod reassign;
 

@@ -25,9 +25,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use crate::kafka::size::payload_bytes;
-use crate::sim::config::{
-    Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig, Rate, RateStep,
-};
+use crate::sim::config::{Arrival, Config, HistoryDetail, LoadConfig, Polling, ProducerConfig};
 use crate::sim::fact::Fact;
 use crate::sim::fact::latency::LatencyLimit;
 use crate::sim::ids::ProducerIndex;
@@ -39,7 +37,7 @@ use crate::sim::runtime::queue::Rank;
 use crate::sim::runtime::rng::{Purpose, Stream};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::workload::replay::Replayed;
-use crate::sim::workload::{HashedKey, KeySource, LoadKeys, Pace, Step, value_bytes};
+use crate::sim::workload::{GivenRate, HashedKey, KeySource, LoadKeys, Pace, Step, value_bytes};
 
 /// How often a load's throttle checks its metric.
 const THROTTLE_PERIOD: SimSpan = SimSpan::from_seconds(1);
@@ -342,17 +340,11 @@ impl Application {
         }
     }
 
-    /// Sets the combined rate, split equally among the loads; `None` restores their schedules.
-    pub(crate) fn set_rate(&mut self, micro_records_per_second: Option<u64>, now: SimTime) {
+    /// Lays the given rates over the schedules of its loads.
+    pub(crate) fn set_rate(&mut self, given: &GivenRate, now: SimTime) {
         for index in 0..self.loads.len() {
-            let rate = match micro_records_per_second {
-                Some(total) => Rate::Steps(vec![RateStep {
-                    from: now,
-                    micro_records_per_second: total / self.loads.len() as u64,
-                    ramp: SimSpan::ZERO,
-                }]),
-                None => self.loads[index].config.rate.clone(),
-            };
+            let own = &self.loads[index].config.rate;
+            let rate = given.schedule(own, self.loads.len() as u64, now);
             let threads = self.threads.iter().filter(|it| it.load == Some(index));
             let queued = threads.filter(|it| self.loads[index].has_queue(it, now));
             let queued_since = queued.map(|it| it.arrives_at).min();

@@ -10,11 +10,12 @@ use crate::sim::runtime::context::Context;
 use crate::sim::runtime::network::Network;
 
 impl Producer {
-    /// A copy of this producer, not started, with its current client configuration.
+    /// A copy of this producer, not started, with its current client configuration and rate.
     pub(crate) fn twin(&self, config: &Config, network: &Network, me: ProducerIndex) -> Self {
         Self {
             settings: self.settings.clone(),
             given: self.given.clone(),
+            rate: self.rate.clone(),
             ..Self::new(config, network, me, self.keys.clone())
         }
     }
@@ -24,19 +25,9 @@ impl Producer {
         self.settings.client_id()
     }
 
-    /// Starts the process of a tool.
+    /// Starts the process of a clone or a tool.
     pub(crate) fn start_now(&mut self, ctx: &mut Context<'_>) {
         self.start_process(ctx);
-        self.schedule(ctx);
-    }
-
-    /// Its process starts now, at the rate of the original.
-    pub(crate) fn start_beside(&mut self, ctx: &mut Context<'_>, original: &Self) {
-        self.start_process(ctx);
-        self.rate_set = original.rate_set;
-        if let (Some(application), Some(rate)) = (&mut self.application, self.rate_set) {
-            application.set_rate(Some(rate), ctx.now);
-        }
         self.schedule(ctx);
     }
 }

@@ -30,16 +30,6 @@ impl Producer {
         })
     }
 
-    /// The rate that a `rate` command gave its process, in millionths of records per second.
-    pub(crate) const fn traffic(&self) -> Option<u64> {
-        self.rate_set
-    }
-
-    /// Sets [`Self::traffic`] for the process that a deploy starts.
-    pub(crate) const fn set_traffic(&mut self, rate: Option<u64>) {
-        self.rate_set = rate;
-    }
-
     /// Closes the consumer of a `source` and the client, if they run, and starts another process.
     pub(crate) fn deploy(&mut self, ctx: &mut Context<'_>, changes: ApplicationChanges) {
         let config = &ctx.config.producers[self.me.index()];
@@ -87,14 +77,9 @@ impl Producer {
 
     /// Ends the old process and starts the new one, which gets the same traffic.
     pub(super) fn replace_process(&mut self, ctx: &mut Context<'_>) {
-        let rate = self.rate_set;
         if self.state != ProcessState::Exited {
             self.end_process(ctx, ProcessState::Exited);
         }
         self.start_process(ctx);
-        self.rate_set = rate;
-        if let (Some(application), Some(rate)) = (&mut self.application, rate) {
-            application.set_rate(Some(rate), ctx.now);
-        }
     }
 }

@@ -98,7 +98,7 @@ impl Simulation {
         let (mut ctx, cluster, producers) = self.split(at);
         let mut twin = producers[original.index()].twin(ctx.config, ctx.network, clone);
         cluster.name_client(clone, twin.client_id());
-        twin.start_beside(&mut ctx, &producers[original.index()]);
+        twin.start_now(&mut ctx);
         producers[clone.index()] = twin;
     }
 

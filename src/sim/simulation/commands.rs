@@ -24,8 +24,18 @@ impl Simulation {
 
     /// Returns the command as it was applied, unless it was refused.
     pub(super) fn apply_command(&mut self, at: SimTime, command: Command) -> Option<Arc<Command>> {
+        self.apply_until(at, command, None)
+    }
+
+    /// `until` is the end of its `--for`. A rate ends then by itself, and a fault is reverted.
+    pub(super) fn apply_until(
+        &mut self,
+        at: SimTime,
+        command: Command,
+        until: Option<SimTime>,
+    ) -> Option<Arc<Command>> {
         let command = self.resolve_coordinator(Arc::new(command));
-        let outcome = self.execute(at, &command);
+        let outcome = self.execute_until(at, &command, until);
         let outcome = outcome.and_then(|()| self.show(at, &command));
         if outcome.is_ok() {
             for key in command.unsimulated_keys(&self.config) {
@@ -95,11 +105,20 @@ impl Simulation {
         }
     }
 
-    #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
     pub(super) fn execute(
         &mut self,
         at: SimTime,
         command: &Command,
+    ) -> Result<(), Cow<'static, str>> {
+        self.execute_until(at, command, None)
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one exhaustive match")]
+    fn execute_until(
+        &mut self,
+        at: SimTime,
+        command: &Command,
+        until: Option<SimTime>,
     ) -> Result<(), Cow<'static, str>> {
         if matches!(
             command,
@@ -188,7 +207,7 @@ impl Simulation {
             Command::SetRate {
                 producer,
                 micro_records_per_second: rate,
-            } => producers[producer.index()].set_rate(ctx, Some(*rate))?,
+            } => producers[producer.index()].set_rate(ctx, *rate, until)?,
 
             Command::Consumer(consumer, fault) => {
                 let (mut ctx, consumers) = self.split_consumers(at);
@@ -227,7 +246,7 @@ impl Simulation {
             Command::ResizeHeap(broker, size) => cluster.resize_heap(*broker, *size)?,
             Command::Roll(broker) => cluster.roll(*broker)?,
             Command::RestartInTurn(broker) => cluster.restart_in_turn(ctx, *broker),
-            Command::RevertRate(producer) => producers[producer.index()].end_burst(ctx),
+            Command::RevertRate(_) => {}
             Command::DelayRequest(delay) => self.request_delays.push(*delay),
             Command::IdleTimeout(a, b, timeout) => {
                 let is_found = self.network.set_idle_timeout((*a, *b), |_| *timeout);

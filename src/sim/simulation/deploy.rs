@@ -90,7 +90,8 @@ impl Simulation {
                     let producer = &mut producers[index.index()];
                     if deploy.application.rate.is_some() {
                         // A deploy's rate is in the new configuration.
-                        producer.set_traffic(restored.get(position).and_then(|it| it.rate));
+                        let rate = restored.get(position).map(|it| it.rate.clone());
+                        producer.replace_given_rate(rate.unwrap_or_default());
                     }
                     producer.deploy(&mut ctx, deploy.application);
                     cluster.name_client(index, producer.client_id());
@@ -128,7 +129,7 @@ impl Simulation {
                 .members
                 .map(|count| restored.map_or(number <= count, |it| it.is_deployed));
             let rate = match deploy.application.rate {
-                Some(rate) => restored.map_or(Some(rate), |it| it.rate),
+                Some(rate) => restored.map_or(Some(rate), |it| it.rate.lasting),
                 None => consumer.processing_rate(),
             };
             if deploy.only_scales() && is_wanted == Some(true) && consumer.has_process() {

@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use crate::kafka::acl::Authorizer;
-use crate::sim::command::Command;
 use crate::sim::command::operation::{Deferred, Operation};
 use crate::sim::fact::Fact;
 use crate::sim::runtime::event::Event;
@@ -51,19 +50,8 @@ impl Simulation {
         // The operation is applied if any of its commands without a fact of their own is.
         let mut outcome = None;
         for command in &operation.commands {
-            if let (
-                &Command::SetRate {
-                    producer,
-                    micro_records_per_second,
-                },
-                Some(duration),
-            ) = (command, duration)
-            {
-                self.producers[producer.index()]
-                    .begin_burst(micro_records_per_second, at + duration);
-            }
             if command.has_own_fact() {
-                let applied = self.apply_command(at, command.clone());
+                let applied = self.apply_until(at, command.clone(), duration.map(|it| at + it));
                 reverse.extend(applied.iter().flat_map(|it| it.effects(&self.config).undo));
                 continue;
             }

@@ -12,6 +12,7 @@ use crate::sim::config::host::ClientIndex;
 use crate::sim::config::{ClientConfig, Config, ConsumerConfig, LoadConfig, ProducerConfig, Rate};
 use crate::sim::simulation::Simulation;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::workload::GivenRate;
 
 /// A `set producer`, a rollback, or a deploy that does more than scale.
 #[derive(Debug)]
@@ -30,8 +31,8 @@ pub(super) struct Release {
 #[derive(Clone, Debug)]
 pub(crate) struct Template {
     pub(crate) client: Client,
-    /// The rate that its process had, in millionths of records per second.
-    pub(super) rate: Option<u64>,
+    /// The rate that commands had given its process.
+    pub(super) rate: GivenRate,
     pub(super) instance: Option<Arc<str>>,
     pub(super) is_deployed: bool,
 }
@@ -83,8 +84,9 @@ impl Template {
 
     /// The millionths of records per second that it sends or processes; `None` without a limit.
     pub(crate) fn rate_at(&self, now: SimTime) -> Option<u64> {
-        let (None, Client::Producer(producer)) = (self.rate, &self.client) else {
-            return self.rate;
+        let given = self.rate.at(now);
+        let (None, Client::Producer(producer)) = (given, &self.client) else {
+            return given;
         };
         let rates = producer.loads.iter().map(|load| match &load.rate {
             Rate::Steps(steps) => Some(
@@ -186,13 +188,18 @@ impl Simulation {
                     given: producer.properties().to_vec(),
                     ..self.config.producers[it.index()].clone()
                 };
-                (Client::Producer(config), producer.traffic(), None, true)
+                (
+                    Client::Producer(config),
+                    producer.given_rate().clone(),
+                    None,
+                    true,
+                )
             }
             ClientIndex::Consumer(it) => {
                 let member = &self.consumers[it.index()];
                 (
                     Client::Consumer(self.config.consumers[it.index()].clone()),
-                    member.processing_rate(),
+                    GivenRate::lasting(member.processing_rate()),
                     member.instance_id().map(Arc::from),
                     member.deployed_at().is_some(),
                 )

@@ -168,7 +168,7 @@ impl Pace {
 }
 
 /// The rate at `now`, and the time until which it holds.
-fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
+pub(super) fn rate_of(steps: &[RateStep], now: SimTime) -> (u64, SimTime) {
     let next = steps.partition_point(|step| step.from <= now);
     let ends = steps.get(next).map_or(SimTime::NEVER, |step| step.from);
     let Some(step_index) = next.checked_sub(1) else {

@@ -14,6 +14,7 @@ use kafka_protocol::messages::offset_commit_request::{
 use kafka_protocol::messages::offset_delete_request::{
     OffsetDeleteRequestPartition, OffsetDeleteRequestTopic,
 };
+use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use kafka_protocol::messages::offset_fetch_response::OffsetFetchResponsePartition;
 use kafka_protocol::messages::sync_group_request::SyncGroupRequestAssignment;
 use kafka_protocol::messages::txn_offset_commit_request::{
@@ -230,4 +231,60 @@ fn the_offsets_topic_is_listed_and_empty_once_a_group_has_existed() {
     fetch.topics[0].topic = name;
     let data = &cluster.call(&mut stream, 12, &fetch).responses[0].partitions[0];
     assert_eq!((data.error_code, data.high_watermark), (0, 0));
+}
+
+#[test]
+fn a_batched_request_has_for_each_group_the_answer_of_a_single_one() {
+    let mut cluster = Cluster::new();
+    let mut stream = coordinator(&mut cluster, 0, "g");
+    commit_without_joining(&mut cluster, &mut stream);
+    let names = ["a", "g", "", "b"].map(text);
+
+    let find = m::FindCoordinatorRequest::default();
+    let batch = find.clone().with_coordinator_keys(names.to_vec());
+    let coordinators = cluster.call(&mut stream, 4, &batch).coordinators;
+    let fetch = m::OffsetFetchRequest::default();
+    let all_of = |name: &StrBytes| {
+        let group = OffsetFetchRequestGroup::default().with_topics(None);
+        group.with_group_id(name.clone().into())
+    };
+    let batch = fetch
+        .clone()
+        .with_groups(names.iter().map(all_of).collect());
+    let groups = cluster.call(&mut stream, 8, &batch).groups;
+
+    for (index, name) in names.iter().enumerate() {
+        let single = cluster.call(&mut stream, 3, &find.clone().with_key(name.clone()));
+        let found = &coordinators[index];
+        assert_eq!((&found.key, found.node_id), (name, single.node_id));
+        assert_eq!(
+            (found.port, found.error_code),
+            (single.port, single.error_code)
+        );
+
+        let single = fetch.clone().with_group_id(name.clone().into());
+        let single = cluster.call(&mut stream, 7, &single.with_topics(None));
+        let group = &groups[index];
+        assert_eq!(
+            (&group.group_id.0, group.error_code),
+            (name, single.error_code)
+        );
+        assert_eq!(group.topics.len(), single.topics.len());
+    }
+    assert_eq!(groups[1].topics[0].partitions[0].committed_offset, 7);
+}
+
+#[test]
+fn a_topic_is_deleted_by_its_id() {
+    let mut cluster = Cluster::new();
+    let mut stream = cluster.connect(1);
+    let all = m::MetadataRequest::default().with_topics(None);
+    let id = cluster.call(&mut stream, 12, &all).topics[0].topic_id;
+    let topic = m::delete_topics_request::DeleteTopicState::default().with_topic_id(id);
+    let request = m::DeleteTopicsRequest::default().with_topics(vec![topic]);
+    for error in [0, kafka_protocol::ResponseError::UnknownTopicId.code()] {
+        let response = cluster.call(&mut stream, 6, &request);
+        assert_eq!(response.responses[0].error_code, error);
+        cluster.skip(SimSpan::from_seconds(1));
+    }
 }

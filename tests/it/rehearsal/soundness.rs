@@ -160,6 +160,23 @@ fn an_unsimulated_setting_is_open_only_if_it_can_limit_traffic() {
 }
 
 #[test]
+fn a_generated_plan_keeps_a_replica_in_each_rack() {
+    let topics = r#"--topics-to-move-json-file '{"version":1,"topics":[{"topic":"orders"}]}'"#;
+    let tool = "kafka-reassign-partitions.sh";
+    let lines = |flags| {
+        format!(
+            "{tool} --generate {topics} --broker-list 1,2,3,4 {flags} | tail -1 > plan.json\n\
+             {tool} --execute --reassignment-json-file plan.json"
+        )
+    };
+    // Brokers 1 and 4 share a rack, and are neighbours for the third partition.
+    let wide = "--set topic.orders.partitions=4";
+    runbook("", &lines(""), &format!("{wide} --strict"), 0);
+    let report = runbook("", &lines("--disable-rack-aware"), wide, 1);
+    assert_reason(&report, "fewer racks");
+}
+
+#[test]
 fn killing_a_leader_is_open_if_its_producer_lacks_acks_all() {
     let kill = |id| format!("ssh kafka-{id} pkill -9 -f kafka.Kafka; broker start {id}");
     let patient = "--set delivery.timeout.ms=60000";

@@ -9,6 +9,8 @@ mod filters;
 mod hosts;
 mod kubernetes;
 mod markdown;
+#[cfg(target_os = "linux")]
+mod processes;
 mod prompt;
 mod runbook_lines;
 mod safety;

@@ -151,7 +151,6 @@ const BY_TOOL: &[(&str, Rows)] = &[
                 "--bootstrap-controller --replica-alter-log-dirs-throttle --timeout",
                 IgnoredWithValue,
             ),
-            ("--disable-rack-aware", Ignored),
             ("--disallow-replication-factor-change", NotSimulated),
         ],
     ),

@@ -1,16 +1,15 @@
 //! Simulates `kafka-reassign-partitions.sh --generate`, which proposes a replica assignment.
 //!
-//! Source: `ReassignPartitionsCommand.generateAssignment`, `AdminUtils.assignReplicasToBrokers`.
+//! Source: `ReassignPartitionsCommand.generateAssignment`, which uses the controller's placement.
 //!
-//! Simplifications: a proposal starts at the first broker of the list, where Kafka picks a random
-//! one; racks are ignored.
+//! Simplification: a proposal takes racks and brokers in order, where Kafka shuffles them.
 
 use serde_json::Value;
 
 use crate::compact::Sort;
-use crate::sim::Simulation;
 use crate::sim::command::{Command, Inquiry};
 use crate::sim::ids::{BrokerIndex, TopicIndex};
+use crate::sim::{RackList, Simulation};
 
 use super::{KafkaReassignPartitions, current_json, partition_json, plan_json};
 use crate::command::names::Names;
@@ -43,7 +42,11 @@ impl Resolver<'_> {
             brokers.push(broker);
         }
         brokers.stable_sort();
-        Ok(Command::Inquire(Inquiry::ProposeMoves { topics, brokers }))
+        Ok(Command::Inquire(Inquiry::ProposeMoves {
+            topics,
+            brokers,
+            is_rack_aware: !tool.disable_rack_aware,
+        }))
     }
 
     /// `{"version":1,"topics":[{"topic":"events"}]}`
@@ -70,7 +73,12 @@ impl Resolver<'_> {
     }
 }
 
-pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names) -> String {
+pub(crate) fn line(
+    topics: &[TopicIndex],
+    brokers: &[BrokerIndex],
+    is_rack_aware: bool,
+    names: &Names,
+) -> String {
     let topics = topics
         .iter()
         .map(|topic| format!("{{\"topic\":\"{}\"}}", names.topic_name(*topic)));
@@ -78,14 +86,20 @@ pub(crate) fn line(topics: &[TopicIndex], brokers: &[BrokerIndex], names: &Names
     let ids = brokers.iter().map(|broker| names.broker_name(*broker));
     format!(
         "kafka-reassign-partitions.sh --generate --topics-to-move-json-file \
-         '{{\"version\":1,\"topics\":[{topics}]}}' --broker-list {}",
-        joined(ids)
+         '{{\"version\":1,\"topics\":[{topics}]}}' --broker-list {}{}",
+        joined(ids),
+        if is_rack_aware {
+            ""
+        } else {
+            " --disable-rack-aware"
+        }
     )
 }
 
 pub(crate) fn answer(
     topics: &[TopicIndex],
     brokers: &[BrokerIndex],
+    is_rack_aware: bool,
     simulation: &Simulation,
 ) -> Result<String, String> {
     let mut current = Vec::new();
@@ -93,6 +107,19 @@ pub(crate) fn answer(
     let mut listed = listed_brokers(simulation);
     listed.retain(|it| brokers.contains(it));
     let brokers = &listed;
+    let rack = |it: BrokerIndex| {
+        let own = simulation.config().brokers[it.index()].rack.as_deref();
+        own.filter(|_| is_rack_aware)
+    };
+    let with_rack = brokers.iter().filter_map(|&it| rack(it)).count();
+    if 0 < with_rack && with_rack < brokers.len() {
+        return Err(
+            "Error: Not all brokers have rack information. Add --disable-rack-aware in \
+                    command line to make replica assignment without rack information."
+                .to_owned(),
+        );
+    }
+
     let mut topics = topics.to_vec();
     topics.stable_sort_by_key(|&topic| topic_name(simulation, topic));
     for topic in topics {
@@ -105,9 +132,10 @@ pub(crate) fn answer(
                 brokers.len()
             ));
         }
+        let mut racks = RackList::in_order(brokers.iter().map(|&it| (it, rack(it))));
         for view in &views {
             current.push(current_json(view, simulation));
-            let replicas = spread(view.number as usize, factor, brokers);
+            let replicas = racks.place(factor);
             proposed.push(partition_json(view, &replicas, |_| None, simulation));
         }
     }
@@ -117,42 +145,4 @@ pub(crate) fn answer(
         plan_json(current),
         plan_json(proposed)
     ))
-}
-
-/// The replicas of a partition: leaders are round-robin, and followers shift by one each round.
-fn spread(number: usize, factor: usize, brokers: &[BrokerIndex]) -> Vec<BrokerIndex> {
-    let count = brokers.len();
-    let shift = number / count;
-    let leader = number % count;
-    let follower = |place: usize| (leader + 1 + (shift + place) % (count - 1)) % count;
-    let followers = (0..factor.saturating_sub(1)).map(follower);
-    let places = std::iter::once(leader).chain(followers);
-    places.map(|place| brokers[place]).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn follower_assignment_shifts_with_each_round_over_the_brokers() {
-        let brokers: Vec<BrokerIndex> = (0..3).map(BrokerIndex).collect();
-        let spread = |number| -> Vec<u16> {
-            let replicas = spread(number, 2, &brokers).into_iter();
-            replicas.map(|broker| broker.0).collect()
-        };
-        assert_eq!(
-            (0..3).map(spread).collect::<Vec<_>>(),
-            [[0, 1], [1, 2], [2, 0]]
-        );
-        assert_eq!(
-            (3..6).map(spread).collect::<Vec<_>>(),
-            [[0, 2], [1, 0], [2, 1]]
-        );
-    }
-
-    #[test]
-    fn a_single_broker_is_assigned_as_the_only_replica() {
-        assert_eq!(super::spread(5, 1, &[BrokerIndex(0)]), [BrokerIndex(0)]);
-    }
 }

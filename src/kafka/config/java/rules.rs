@@ -83,6 +83,7 @@ pub(super) fn apply(
     delivery_timeout(values, outcome);
     bootstrap_addresses(values, outcome);
     rack_aware_needs_a_rack(values, outcome);
+    chunks_are_not_compressed(values, outcome);
 }
 
 fn sasl_needs_a_mechanism(values: &Values, outcome: &mut Outcome) {
@@ -315,6 +316,24 @@ fn bootstrap_addresses(values: &Values, outcome: &mut Outcome) {
         && let Some(text) = bootstrap::refusal(values.list(BOOTSTRAP))
     {
         outcome.refuse_in_constructor(BOOTSTRAP, ExceptionClass::Config, text);
+    }
+}
+
+/// With batches below one chunk, the client falls back to the full strategy.
+fn chunks_are_not_compressed(values: &Values, outcome: &mut Outcome) {
+    const STRATEGY: &str = "buffer.memory.allocation.strategy";
+    const CHUNK_BYTES: u32 = 16 << 10;
+    let strategy = values.text(STRATEGY).unwrap_or_default();
+    let codec = values.text("compression.type").unwrap_or("none");
+    if strategy.eq_ignore_ascii_case("incremental")
+        && outcome.settings.batch_size >= CHUNK_BYTES
+        && codec != "none"
+    {
+        let text = format!(
+            "The incremental {STRATEGY} does not support compression yet. compression.type must \
+             be set to none."
+        );
+        outcome.refuse_in_constructor(STRATEGY, ExceptionClass::Config, text);
     }
 }
 

@@ -37,12 +37,37 @@ struct BrokerList {
 impl RackList {
     /// Shuffles the cluster's brokers. Only `unfenced` ones may lead.
     pub fn new(brokers: &[BrokerConfig], unfenced: &[bool], draws: &mut Stream) -> Self {
+        let all = (0..).zip(brokers).zip(unfenced);
+        let all = all.map(|((index, it), &is)| (BrokerIndex(index), it.rack.as_deref(), is));
+        let mut list = Self::of(all);
+        shuffle(&mut list.racks, draws);
+        for rack in &mut list.racks {
+            shuffle(&mut rack.unfenced.brokers, draws);
+            shuffle(&mut rack.fenced.brokers, draws);
+        }
+        list
+    }
+
+    /// Takes these brokers, each with its rack, in their order.
+    pub(crate) fn in_order<'a>(
+        brokers: impl Iterator<Item = (BrokerIndex, Option<&'a str>)>,
+    ) -> Self {
+        let mut list = Self::of(brokers.map(|(broker, rack)| (broker, rack, true)));
+        // Each partition begins by moving on.
+        for rack in &mut list.racks {
+            rack.unfenced.brokers.rotate_right(1);
+        }
+        list
+    }
+
+    /// Each broker has its rack, and whether it is unfenced.
+    fn of<'a>(brokers: impl Iterator<Item = (BrokerIndex, Option<&'a str>, bool)>) -> Self {
         let mut racks: Vec<Rack> = Vec::new();
-        for ((broker_index, broker), &is_unfenced) in (0..).zip(brokers).zip(unfenced) {
-            let known = racks.iter().position(|rack| rack.name == broker.rack);
+        for (broker, name, is_unfenced) in brokers {
+            let known = racks.iter().position(|rack| rack.name.as_deref() == name);
             let at = known.unwrap_or_else(|| {
                 racks.push(Rack {
-                    name: broker.rack.clone(),
+                    name: name.map(str::to_owned),
                     ..Rack::default()
                 });
                 racks.len() - 1
@@ -52,12 +77,7 @@ impl RackList {
             } else {
                 &mut racks[at].fenced
             };
-            list.brokers.push(BrokerIndex(broker_index));
-        }
-        shuffle(&mut racks, draws);
-        for rack in &mut racks {
-            shuffle(&mut rack.unfenced.brokers, draws);
-            shuffle(&mut rack.fenced.brokers, draws);
+            list.brokers.push(broker);
         }
         Self {
             racks,

@@ -10,6 +10,7 @@ use crate::kafka::transaction::{
     NO_PRODUCER_EPOCH, NO_PRODUCER_ID, ProducerIdAndEpoch, TransactionResult, TransactionState,
     TransactionVersion,
 };
+use crate::kafka::version::KafkaVersion;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
 use crate::sim::time::SimTime;
 
@@ -232,12 +233,14 @@ impl TransactionMetadata {
         &self,
         producer: ProducerIdAndEpoch,
         (result, version): (TransactionResult, TransactionVersion),
-        now: SimTime,
+        (now, release): (SimTime, KafkaVersion),
         new_producer_id: impl FnOnce() -> i64,
     ) -> Decision {
         match version {
             TransactionVersion::One => self.end_v1(producer, result, now),
-            TransactionVersion::Two => self.end_v2(producer, result, now, new_producer_id),
+            TransactionVersion::Two => {
+                self.end_v2(producer, result, (now, release), new_producer_id)
+            }
         }
     }
 
@@ -276,7 +279,7 @@ impl TransactionMetadata {
         &self,
         (producer_id, epoch): ProducerIdAndEpoch,
         result: TransactionResult,
-        now: SimTime,
+        (now, release): (SimTime, KafkaVersion),
         new_producer_id: impl FnOnce() -> i64,
     ) -> Decision {
         use TransactionState as State;
@@ -307,6 +310,7 @@ impl TransactionMetadata {
             {
                 Decision::Respond
             }
+            (State::CompleteAbort, _) if is_retry && release.fences_late_commits() => fenced,
             (State::CompleteCommit | State::CompleteAbort, _) if is_retry => invalid,
             (State::Ongoing, _) | (_, TransactionResult::Abort) => {
                 Decision::write(self.prepare(result, now, new_producer_id))
@@ -404,7 +408,12 @@ mod tests {
     }
 
     fn end(known: &TransactionMetadata, epoch: i16, result: TransactionResult) -> Decision {
-        known.end((4001, epoch), (result, TWO), NOW, || 4002)
+        known.end(
+            (4001, epoch),
+            (result, TWO),
+            (NOW, KafkaVersion::DEFAULT),
+            || 4002,
+        )
     }
 
     #[test]
@@ -469,7 +478,7 @@ mod tests {
         let retried = complete.end(
             (4001, EPOCH_EXHAUSTED),
             (TransactionResult::Commit, TWO),
-            NOW,
+            (NOW, KafkaVersion::DEFAULT),
             || 4003,
         );
         assert_eq!(retried, Decision::Respond);

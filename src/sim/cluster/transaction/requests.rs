@@ -315,7 +315,12 @@ impl Cluster {
             Err(error) => return self.refuse_transaction(ctx, (at, id), error),
         };
         let new_producer_id = || self.controller.next_producer_id(at);
-        match metadata.end(owner.producer, how, ctx.now, new_producer_id) {
+        match metadata.end(
+            owner.producer,
+            how,
+            (ctx.now, ctx.config.kafka),
+            new_producer_id,
+        ) {
             Decision::Refuse(error) => self.refuse_transaction(ctx, (at, id), error),
             Decision::Respond => {
                 let response = TxnAnswer::Producer(metadata.producer());

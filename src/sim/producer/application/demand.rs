@@ -72,6 +72,7 @@ impl Load {
     pub(super) fn close_demand(&mut self, now: SimTime) {
         self.demand.records = self.due(now) - f64::from(self.config.threads);
         self.demand.at = now;
+        self.demand.step_until = now;
     }
 
     /// Whether records that have arrived on a schedule wait for a thread.

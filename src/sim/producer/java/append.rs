@@ -255,7 +255,10 @@ impl Client {
             }
             if call.memory.is_none() {
                 match self.pool.allocate(call.thread, u64::from(size), ctx.now) {
-                    Allocation::Granted => call.memory = Some(u64::from(size)),
+                    Allocation::Granted => {
+                        call.memory = Some(u64::from(size));
+                        self.serve_waiters(ctx.now);
+                    }
                     Allocation::Waiting => {
                         if self.ready_check_skipped_at == ctx.now {
                             // The skipped sender wake-up would have found this thread waiting.
@@ -293,10 +296,10 @@ impl Client {
     }
 
     /// Opens the next batch of a partition for a record whose partition is decided, if there is
-    /// memory for it now.
+    /// memory for it now and no thread is to be woken.
     pub(crate) fn open_at_once(&mut self, queue: u32, payload: u32, now: SimTime) -> AppendResult {
         let size = self.settings.batch_size.max(upper_bound_estimate(payload));
-        if !self.pool.allocate_at_once(u64::from(size)) {
+        if self.pool.is_exhausted() || !self.pool.allocate_at_once(u64::from(size)) {
             return AppendResult::None;
         }
         self.accumulator.close_open(queue);

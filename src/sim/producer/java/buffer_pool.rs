@@ -3,7 +3,7 @@
 //!
 //! Buffers are all alike, so the free list is a count. Kafka's lock is unfair, so a new caller may
 //! overtake waiting threads. Here a freed buffer goes to the first waiter before any caller at the
-//! same instant, which gets what is left.
+//! same instant, which gets what is left. A new waiter takes nothing until another call wakes it.
 
 use std::collections::VecDeque;
 
@@ -99,7 +99,7 @@ impl BufferPool {
         is_there
     }
 
-    /// Takes `size` bytes, or joins the queue.
+    /// Takes `size` bytes, or joins the queue. Call [`BufferPool::serve`] if they are granted.
     pub(crate) fn allocate(&mut self, thread: u32, size: u64, now: SimTime) -> Allocation {
         if size > self.total {
             return Allocation::Impossible;

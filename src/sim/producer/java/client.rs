@@ -322,9 +322,12 @@ impl Client {
         }
     }
 
-    /// Lets waiting threads take what memory there is, in order.
+    /// Wakes the first waiter while memory is free. Kafka does that whenever memory is returned,
+    /// and whenever a call leaves `allocate`.
     pub(crate) fn serve_waiters(&mut self, now: SimTime) {
-        while let Some(slept_ns) = self.pool.note_wake_up(now) {
+        while self.pool.available_bytes() > 0
+            && let Some(slept_ns) = self.pool.note_wake_up(now)
+        {
             self.metrics.pool_wait(slept_ns, now.as_millis());
             let Some(waiter) = self.pool.serve() else {
                 break;

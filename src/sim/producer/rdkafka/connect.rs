@@ -213,12 +213,17 @@ impl Rdkafka {
         self.clear_down_reports();
         self.bootstrap.reported_at = None;
         self.refresh_uncached(ctx, broker);
-        if self.transactions.is_some() && self.used_topics().is_empty() {
-            // A client without topics requests the brokers, and the response starts the look-up of
-            // the coordinator. Only the connection that replaces the first one lasts long enough.
-            let replaced_at = self.start + self.selection_interval();
-            self.hasten_producer_id(replaced_at.max(ctx.now));
+        if let Some(at) = self.first_coordinator_query() {
+            self.hasten_producer_id(at.max(ctx.now));
         }
+    }
+
+    /// A transactional client without topics requests the brokers, and the response starts the
+    /// look-up of the coordinator. Only the connection that replaces the first one lasts long
+    /// enough.
+    pub(super) fn first_coordinator_query(&self) -> Option<SimTime> {
+        (self.transactions.is_some() && self.used_topics().is_empty())
+            .then(|| self.start + self.selection_interval())
     }
 
     /// Logs a closed or failed connection, and retries or fails its requests.

@@ -47,13 +47,14 @@ impl Rdkafka {
             return at;
         }
         let key = CoordinatorKey::Transaction(own.id());
-        let stage = match self.any_broker_up(ctx.now) {
-            Some(broker) => {
+        let stage = match (self.any_broker_up(ctx.now), self.first_coordinator_query()) {
+            (Some(_), Some(first)) if ctx.now < first => RequestStage::At(first),
+            (Some(broker), _) => {
                 let slot = self.connections.slot_of(broker);
                 self.send_request(ctx, slot, TxnAsk::FindCoordinator(key));
                 RequestStage::Requested
             }
-            None => RequestStage::At(ctx.now + RETRY_INTERVAL),
+            (None, _) => RequestStage::At(ctx.now + RETRY_INTERVAL),
         };
         if let Some(own) = &mut self.transactions {
             own.query = stage;

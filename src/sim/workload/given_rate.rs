@@ -1,0 +1,75 @@
+//! The rates that `rate` commands give a producer, as a schedule above that of its loads.
+
+use super::pace::rate_of;
+use crate::sim::config::{RATE_MAX, Rate, RateStep};
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Rates are those of all loads together, in millionths of records per second.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct GivenRate {
+    /// The rate without `--for`. It belongs to the process, so a restart ends it.
+    pub(crate) lasting: Option<u64>,
+    /// The rates with `--for`, each with its end. The newest is last, and hides the others.
+    bursts: Vec<(u64, SimTime)>,
+}
+
+impl GivenRate {
+    pub(crate) const fn lasting(rate: Option<u64>) -> Self {
+        Self {
+            lasting: rate,
+            bursts: Vec::new(),
+        }
+    }
+
+    /// A rate without an end replaces all earlier ones.
+    pub(crate) fn give(&mut self, rate: u64, until: Option<SimTime>) {
+        self.bursts
+            .retain(|&(_, end)| until.is_some_and(|it| it < end));
+        match until {
+            Some(until) => self.bursts.push((rate, until)),
+            None => self.lasting = Some(rate),
+        }
+    }
+
+    fn bursts_from(&self, now: SimTime) -> impl Iterator<Item = &(u64, SimTime)> {
+        self.bursts.iter().rev().filter(move |it| now < it.1)
+    }
+
+    /// `None` if the loads' own schedules apply.
+    pub(crate) fn at(&self, now: SimTime) -> Option<u64> {
+        self.bursts_from(now).next().map(|it| it.0).or(self.lasting)
+    }
+
+    /// The schedule from `now` on of one of several `loads`, which share a given rate equally.
+    pub(crate) fn schedule(&self, own: &Rate, loads: u64, now: SimTime) -> Rate {
+        let step = |from, micro_records_per_second| RateStep {
+            from,
+            micro_records_per_second,
+            ramp: SimSpan::ZERO,
+        };
+        let mut steps = Vec::new();
+        let mut from = now;
+        for &(rate, until) in self.bursts_from(now) {
+            steps.push(step(from, rate / loads));
+            from = until;
+        }
+
+        match (self.lasting, own) {
+            (Some(rate), _) => steps.push(step(from, rate / loads)),
+            (None, _) if steps.is_empty() => return own.clone(),
+            (None, Rate::Max) => steps.push(step(from, RATE_MAX * 1_000_000)),
+            (None, Rate::Steps(own)) => {
+                steps.push(step(from, rate_of(own, from).0));
+                let (begun, later) = own.split_at(own.partition_point(|it| it.from <= from));
+                // The rest of a ramp starts from the rate that it has reached.
+                let ramping = begun.last().filter(|it| from < it.from + it.ramp);
+                steps.extend(ramping.map(|it| RateStep {
+                    ramp: (it.from + it.ramp).since(from),
+                    ..step(from, it.micro_records_per_second)
+                }));
+                steps.extend_from_slice(later);
+            }
+        }
+        Rate::Steps(steps)
+    }
+}
