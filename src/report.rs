@@ -67,7 +67,9 @@ pub enum Format {
     Openmetrics,
 }
 
-crate::os::contents!(Format: Text => Text, Json => Json, Junit => Junit, Csv => Csv, Openmetrics => Text);
+crate::os::contents!(
+    Format: Text => Text, Json => Json, Junit => Junit, Csv => Csv, Openmetrics => Text
+);
 
 impl Format {
     /// Whether the format contains the sampled series.

@@ -2,3 +2,4 @@
 
 pub(crate) mod caveat;
 pub mod expect;
+mod unsimulated;

@@ -61,6 +61,8 @@ pub(crate) struct Field {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Presence {
     Required,
+    /// Required unless the table has this other key.
+    Unless(&'static str),
     Optional,
     /// The default value, in scenario syntax (strings without quotes).
     Default(&'static str),

@@ -84,6 +84,7 @@ fn path_of<'a>(spec: &TableSpec, sections: &'a [Section]) -> Option<&'a str> {
 fn row(field: &Field, sections: &[Section]) -> String {
     let default = match field.presence {
         Presence::Required => "required".to_owned(),
+        Presence::Unless(other) => format!("required without `{other}`"),
         Presence::Optional => "–".to_owned(),
         Presence::Default(value) => {
             let is_bare = matches!(field.kind, Kind::Flag)

@@ -62,8 +62,12 @@ impl Shape<'_> {
             return;
         }
         for field in spec.fields {
-            let is_missing =
-                field.presence == Presence::Required && table.get(field.name).is_none();
+            let is_required = match field.presence {
+                Presence::Required => true,
+                Presence::Unless(other) => table.get(other).is_none(),
+                Presence::Optional | Presence::Default(_) => false,
+            };
+            let is_missing = is_required && table.get(field.name).is_none();
             // A key that was mistyped is not missing as well.
             let is_mistyped = || {
                 let unknown = table

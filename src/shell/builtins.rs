@@ -78,6 +78,7 @@ impl Machine<'_> {
             "return" => Err(invalid("`return` needs a function or a sourced file")),
             "exit" | "logout" => self.exit(arguments),
             "export" | "readonly" | "local" => self.declare(words),
+            "shift" => self.shift(arguments),
             "unset" => self.unset(words),
             "set"
                 if arguments

@@ -10,13 +10,15 @@ use crate::text::pattern::is_in;
 pub(super) const UNSUPPORTED: &str =
     "this test is not supported\nuse -z, -n, -f, -s, =, !=, -eq, -ne, -lt, -le, -gt or -ge";
 
+const BINARY: &str = "= == != -eq -ne -lt -le -gt -ge";
+
 /// Whether the outermost operator of a test is supported.
 pub(super) fn is_supported(expr: &ExtendedTestExpr) -> bool {
     match expr {
         ExtendedTestExpr::UnaryTest(test, _) => is_in(&test.to_string(), "-z -n -f -e -r -s"),
         ExtendedTestExpr::BinaryTest(test, _, right) => {
             let is_pattern = right.value.contains(['*', '?', '[']);
-            !is_pattern && is_in(&test.to_string(), "= == != -eq -ne -lt -le -gt -ge")
+            !is_pattern && is_in(&test.to_string(), BINARY)
         }
         _ => true,
     }
@@ -125,6 +127,10 @@ impl Machine<'_> {
             [left, "-le", right] => number(left)? <= number(right)?,
             [left, "-gt", right] => number(left)? > number(right)?,
             [left, "-ge", right] => number(left)? >= number(right)?,
+            [first, second] if is_in(first, BINARY) || is_in(second, BINARY) => {
+                let problem = problem("test: an operand is missing\nput variables in quotes");
+                return Err(Stop::Failed(problem.exiting_with(2)));
+            }
             _ => return Err(unsupported(UNSUPPORTED)),
         })
     }

@@ -165,6 +165,15 @@ impl Machine<'_> {
         Ok(fields.done)
     }
 
+    /// [`Self::fields`] for the list of a loop or an array, where `*` can only mean file names.
+    pub(super) fn listed(&mut self, word: &str) -> Result<Vec<String>, Stop> {
+        let is_glob = |it: &WordPiece| matches!(it, WordPiece::Text(it) if it.contains(['*', '?']));
+        if self.pieces(word)?.iter().any(is_glob) {
+            return Err(unsupported("patterns for file names are not supported"));
+        }
+        self.fields(word)
+    }
+
     /// Expands a word without splitting it.
     pub(super) fn word(&mut self, word: &str) -> Result<String, Stop> {
         let mut fields = Fields::default();
@@ -267,7 +276,7 @@ impl Machine<'_> {
                 if is_last_status(expr) {
                     self.check_guard();
                 }
-                self.parameter(expr, is_quoted, splits)?
+                self.parameter(expr, is_quoted, out)?
             }
             WordPiece::CommandSubstitution(text)
             | WordPiece::BackquotedCommandSubstitution(text) => {
@@ -306,7 +315,7 @@ impl Machine<'_> {
     }
 
     /// The arguments, unless an unset variable among them leaves their positions unknown.
-    fn arguments(&self, read: usize) -> Result<&[String], Stop> {
+    pub(super) fn arguments(&self, read: usize) -> Result<&[String], Stop> {
         let all = &self.state.scope.arguments;
         let read = all.iter().take(read).filter(|it| vanishes(it));
         check_set(&read.collect::<Vec<_>>())?;
@@ -362,7 +371,7 @@ impl Machine<'_> {
         &mut self,
         expr: &ParameterExpr,
         is_quoted: bool,
-        splits: bool,
+        out: &Fields,
     ) -> Result<String, Stop> {
         use ParameterExpr as Expr;
         let (parameter, test, word) = match expr {
@@ -404,11 +413,12 @@ impl Machine<'_> {
         let word = word.as_deref().unwrap_or_default();
         let expand = |machine: &mut Self| {
             let value = machine.word(word)?;
-            let separators = machine.state.scope.separators();
-            let is_split = value.is_empty() || value.contains(|c| separators.contains(c));
+            let is_split = out.separators.as_ref().is_some_and(|separators| {
+                value.is_empty() || value.contains(|c| separators.contains(c))
+            });
             // The quotes in the word would have to outlast this expansion.
             if word.contains('\'') && is_quoted
-                || word.contains(['"', '\'', '\\']) && splits && !is_quoted && is_split
+                || word.contains(['"', '\'', '\\']) && !is_quoted && is_split
             {
                 return Err(unsupported(input::UNSUPPORTED_PARAMETER));
             }

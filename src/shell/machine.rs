@@ -118,7 +118,9 @@ pub(super) struct Machine<'a> {
     /// Everything that reaches the terminal.
     transcript: String,
     /// The open pipes, innermost last.
-    captures: Vec<String>,
+    pub(super) captures: Vec<String>,
+    /// The one of them that `2>&1` has given standard error to.
+    pub(super) error_capture: Option<usize>,
     /// The last reply that had no line break.
     sentence: Option<String>,
     /// Whether that reply was a confirmation.
@@ -150,6 +152,7 @@ impl<'a> Machine<'a> {
             words: SortedMap::new(),
             transcript: String::new(),
             captures: Vec::new(),
+            error_capture: None,
             sentence: None,
             is_confirmation: false,
             failures: Vec::new(),

@@ -13,7 +13,7 @@ use crate::text::pattern::is_in;
 
 /// The commands that only a shell has.
 const BUILTINS: &str = ": . alias break cd command continue exec exit export local logout popd \
-    pushd read readonly return source unalias unset";
+    pushd read readonly return shift source unalias unset";
 pub(super) const NOT_FOUND: u8 = 127;
 
 impl Machine<'_> {

@@ -55,7 +55,7 @@ fn discards_errors(redirects: &[&IoRedirect]) -> bool {
 /// What a command's standard output is redirected to.
 enum Sink {
     File { path: String, appends: bool },
-    Terminal,
+    StandardError,
 }
 
 impl Machine<'_> {
@@ -66,9 +66,19 @@ impl Machine<'_> {
     ) -> Status {
         let mut sink = None;
         let mut stdin = None;
+        let mut errors = self.error_capture;
         for redirect in redirects {
             self.redirect(redirect, &mut sink, &mut stdin)?;
+            // A sink is one more capture.
+            let output = (self.captures.len() + usize::from(sink.is_some())).checked_sub(1);
+            match redirect {
+                IoRedirect::OutputAndError(..) => errors = output,
+                _ if merges_errors(redirect) => errors = output,
+                IoRedirect::File(Some(2), ..) => errors = None,
+                _ => {}
+            }
         }
+        let outer_errors = std::mem::replace(&mut self.error_capture, errors);
         let outer = stdin.map(|text| self.stdin.replace(text));
         let merges = redirects.iter().any(|it| merges_errors(it));
         let body = |machine: &mut Self| {
@@ -89,6 +99,7 @@ impl Machine<'_> {
             Some(_) => self.capture(body),
             None => (body(self), String::new()),
         };
+        self.error_capture = outer_errors;
         if let Some(outer) = outer {
             self.stdin = outer;
         }
@@ -96,13 +107,16 @@ impl Machine<'_> {
             Some(Sink::File { path, appends }) if status.is_ok() => {
                 self.write_file(&path, &text, appends)?;
             }
-            Some(Sink::Terminal) => self.note(text.trim_end()),
+            Some(Sink::StandardError) => match self.error_capture {
+                Some(index) => self.captures[index].push_str(&text),
+                None => self.note(text.trim_end()),
+            },
             _ => {}
         }
         status
     }
 
-    /// Errors and notes always reach the terminal, wherever standard error is redirected.
+    /// kdrill's own errors and notes always reach the terminal, wherever standard error is redirected.
     fn redirect(
         &mut self,
         redirect: &IoRedirect,
@@ -112,7 +126,7 @@ impl Machine<'_> {
         let (word, appends) = match redirect {
             IoRedirect::File(Some(2), ..) => return Ok(()),
             IoRedirect::File(_, Kind::DuplicateOutput, _) => {
-                *sink = Some(Sink::Terminal);
+                *sink = Some(Sink::StandardError);
                 return Ok(());
             }
             IoRedirect::File(
@@ -130,9 +144,13 @@ impl Machine<'_> {
         expand::check_set(&[&path])?;
         *sink = match path.as_str() {
             "/dev/stdout" => None,
-            "/dev/stderr" | "/dev/tty" => Some(Sink::Terminal),
+            "/dev/stderr" | "/dev/tty" => Some(Sink::StandardError),
             _ => {
                 super::files::check_writable(&path)?;
+                // The file is emptied before the command can read it.
+                if !appends && self.stored(&path).is_ok_and(|it| it.is_some()) {
+                    self.write_file(&path, "", false)?;
+                }
                 Some(Sink::File { path, appends })
             }
         };

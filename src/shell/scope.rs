@@ -13,6 +13,7 @@ pub(super) const DEFAULT_IFS: &str = " \t\n";
 const SECONDS: &str = "SECONDS";
 
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Variable {
     /// `None` if it is declared without a value. Unless it is an array, it has one item.
     pub(super) items: Option<Arc<[String]>>,

@@ -1,5 +1,5 @@
 //! The simulated shell's assignments, and the builtins that set variables: `export`, `local`,
-//! `readonly`, `unset`, `read` and `set`.
+//! `readonly`, `unset`, `read`, `set` and `shift`.
 
 use brush_parser::ast::{self, AssignmentValue};
 
@@ -26,7 +26,7 @@ impl Machine<'_> {
             AssignmentValue::Array(words) => {
                 let mut items = Vec::new();
                 for (_, word) in words {
-                    items.extend(self.fields(&word.value)?);
+                    items.extend(self.listed(&word.value)?);
                 }
                 Ok((name, items, true))
             }
@@ -163,6 +163,16 @@ impl Machine<'_> {
             [first, rest @ ..] if first == "--" => self.state.scope.arguments = rest.into(),
             all => self.state.scope.arguments = all.into(),
         }
+        Ok(0)
+    }
+
+    pub(super) fn shift(&mut self, arguments: &[String]) -> Status {
+        let count = arguments.first().map_or(Ok(1), |it| it.parse::<usize>());
+        let count = count.map_err(|_| invalid("usage: shift [COUNT]"))?;
+        let Some(rest) = self.arguments(count.max(1))?.get(count..) else {
+            return Ok(1);
+        };
+        self.state.scope.arguments = rest.into();
         Ok(0)
     }
 

@@ -1,4 +1,4 @@
-//! Simulated shell commands that run another one: `sudo`, `ssh`, `bash -c`, `timeout`, `watch`, etc.
+//! Simulated shell commands that run another one: `sudo`, `ssh`, `bash -c`, `timeout` and others.
 
 use brush_parser::ast::CompoundList;
 
@@ -30,6 +30,7 @@ impl Machine<'_> {
             "sudo" => self.sudo(words),
             "time" => self.operands(words, "p", Self::dispatch),
             "command" => self.operands(words, "p", Self::undeclared),
+            "exec" if words.len() == 1 => Err("`exec` without a command is not supported".into()),
             "exec" => self.operands(words, "", |machine, command| {
                 let result = machine.run_program(command);
                 Err(Stop::Exit(machine.survive(result, Handling::Unhandled)?))
@@ -196,7 +197,8 @@ impl Machine<'_> {
         status
     }
 
-    /// Runs a command on a host, with these assignments in its environment. An interactive shell makes it the current host.
+    /// Runs a command on a host, with these assignments in its environment. An interactive shell
+    /// makes it the current host.
     pub(super) fn on_host(
         &mut self,
         host: &str,

@@ -9,7 +9,6 @@ pub(crate) mod operation;
 pub(crate) mod property;
 pub(crate) mod tool;
 mod topics;
-mod unsimulated;
 
 use crate::kafka::acl::{Acl, AclFilter};
 use crate::kafka::config::catalog::Component;

@@ -73,12 +73,18 @@ impl RecordOutcome {
         }
     }
 
-    /// Whether a record can get it merely by waiting too long in a producer.
+    /// Whether a record can get it merely by waiting too long, in a producer or to be read.
     pub(crate) const fn follows_from_waiting(self) -> bool {
         use RecordOutcome as O;
         matches!(
             self,
-            O::Failed | O::FailedPresent | O::Refused | O::Unwritten | O::Abandoned | O::Aborted
+            O::Failed
+                | O::FailedPresent
+                | O::Refused
+                | O::Unwritten
+                | O::Abandoned
+                | O::Aborted
+                | O::Skipped
         )
     }
 

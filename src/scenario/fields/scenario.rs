@@ -11,8 +11,8 @@ use super::prometheus::PROMETHEUS;
 use super::shell::SHELL;
 use super::{
     ALERT, BYTE_RATE, CONFIG_FILE, CONFIG_FORMAT, CONFIG_SECTION, CONSUMER, DURATION, ESCALATION,
-    EXPECT, Field, Kind, Merge, PRODUCER, REHEARSAL, SHARE, STEP, TableSpec, VICTORY, default,
-    optional, required, tables,
+    EXPECT, Field, Kind, Merge, PRODUCER, Presence, REHEARSAL, SHARE, STEP, TableSpec, VICTORY,
+    default, optional, required, tables,
 };
 use crate::sim::config::{BROKERS_MAX, PARTITIONS_MAX};
 
@@ -38,11 +38,14 @@ pub(crate) static ROOT: TableSpec = TableSpec {
             Kind::Table(&SCENARIO),
             "title, duration and other run settings",
         ),
-        optional(
-            "cluster",
-            Kind::Table(&CLUSTER),
-            "broker and network defaults; needed unless there are [[broker]] tables",
-        ),
+        Field {
+            presence: Presence::Unless("broker"),
+            ..required(
+                "cluster",
+                Kind::Table(&CLUSTER),
+                "broker and network defaults",
+            )
+        },
         optional(
             "broker",
             Kind::Tables(&BROKER, Merge::By("id")),
@@ -351,7 +354,7 @@ static TOPIC: TableSpec = TableSpec {
         optional(
             "replicas",
             Kind::List(&Kind::List(&BROKER_ID)),
-            "each partition's broker ids, preferred leader first; further partitions are placed round robin",
+            "each partition's broker ids, preferred leader first; further partitions are placed round robin, across racks",
         ),
         optional(
             "initial-leaders",

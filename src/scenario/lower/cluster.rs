@@ -60,12 +60,12 @@ pub(super) fn brokers(world: &mut World<'_>, root: Fields<'_>) {
     if ids.is_empty() && cluster.has("brokers") {
         ids.extend(1..=BROKERS_MAX as u32);
     }
-    if ids.is_empty() && (root.has("cluster") || own.is_empty()) {
+    if ids.is_empty() && (root.has("cluster") || root.has("broker") && own.is_empty()) {
         let problem = Problem::new("the cluster has no brokers");
         world.problem(
             problem
                 .at(cluster.span, "`brokers` is missing")
-                .hint("write brokers = 3 in [cluster], or add a [[broker]] table for each"),
+                .hint("brokers = 3"),
         );
     }
     if ids.is_empty() {

@@ -1,6 +1,7 @@
 //! Converts a scenario's `[[topic]]` tables to validated topics: replica placement, start offsets,
 //! settings, and how much log history to keep.
 
+use crate::compact::{Sort, SortedMap};
 use crate::insight::observation::metrics::registry::Scope;
 use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::config;
@@ -9,8 +10,8 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
 use crate::sim::config::{
-    Call, Config, ExistingTopic, HistoryDetail, PARTITIONS_MAX, ProducerConfig, TOPICS_MAX,
-    TopicConfig,
+    BrokerConfig, Call, Config, ExistingTopic, HistoryDetail, PARTITIONS_MAX, ProducerConfig,
+    TOPICS_MAX, TopicConfig,
 };
 use crate::sim::ids::{BrokerIndex, TopicIndex};
 use crate::text::pattern;
@@ -66,19 +67,26 @@ fn note_broker_defaults(world: &mut World<'_>, fields: &Fields<'_>) {
     }
 }
 
+/// Followers are the next brokers in a ring. As in Kafka, no rack gets another replica while some
+/// rack has fewer, and a broker left.
+fn place(leader: usize, copies: usize, brokers: &[BrokerConfig]) -> Vec<BrokerIndex> {
+    let mut used = SortedMap::new();
+    let ring = (0..brokers.len()).map(|it| (leader + it) % brokers.len());
+    let turns = ring.map(|index| {
+        let turn: &mut usize = used.entry(&brokers[index].rack).or_default();
+        *turn += 1;
+        (*turn, BrokerIndex(index as u16))
+    });
+    let mut turns: Vec<_> = turns.collect();
+    turns.stable_sort_by_key(|it| it.0);
+    turns.into_iter().take(copies).map(|it| it.1).collect()
+}
+
 fn existing(world: &mut World<'_>, fields: &Fields<'_>, partitions: u32) -> ExistingTopic {
     let leaders = leaders(world, fields, partitions);
     let copies = replication_factor(world, fields);
-    let brokers = world.brokers.len();
-    // Followers are the next brokers in a ring, as Kafka places them.
-    let mut replicas: Vec<_> = leaders
-        .iter()
-        .map(|leader| {
-            (0..copies)
-                .map(|n| BrokerIndex(((leader + n) % brokers) as u16))
-                .collect()
-        })
-        .collect();
+    let placed = leaders.iter().map(|&it| place(it, copies, &world.brokers));
+    let mut replicas: Vec<_> = placed.collect();
     let initial_leaders = super::replicas::assign(world, fields, &mut replicas);
     let mut given = Settings::default();
     given.put_table(fields);

@@ -24,6 +24,11 @@ pub(in crate::shell) fn unescape(text: &str) -> String {
 
 /// The `printf` command, which repeats its format until no argument is left.
 pub(in crate::shell) fn command(arguments: &[String]) -> Result<String, Stop> {
+    if arguments.first().is_some_and(|it| it.starts_with("-v")) {
+        return Err(unsupported(
+            "`printf -v` is not supported\nuse `NAME=$(printf …)`",
+        ));
+    }
     let arguments = arguments
         .strip_prefix(&["--".to_owned()])
         .unwrap_or(arguments);

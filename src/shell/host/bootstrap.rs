@@ -82,12 +82,11 @@ impl Machine<'_> {
         let simulation = self.backend.simulation();
         let config = simulation.config();
         let here = self.state.host.as_ref().and_then(|it| self.find(it).ok());
-        let peers = match here.as_deref() {
-            Some(&[process, ..]) => vec![crate::logs::peer(config, process)],
-            _ => {
-                let producers = config.producer_indices().take(1).map(Peer::Producer);
-                producers.chain([Peer::Controller]).collect()
-            }
+        let peers = if let Some(&[process, ..]) = here.as_deref() {
+            vec![crate::logs::peer(config, process)]
+        } else {
+            let producers = config.producer_indices().take(1).map(Peer::Producer);
+            producers.chain([Peer::Controller]).collect()
         };
         let is_open = |&peer: &Peer| {
             let state = simulation.link_state(peer, Peer::Broker(broker));

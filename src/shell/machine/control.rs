@@ -207,7 +207,7 @@ impl Machine<'_> {
             CompoundCommand::ForClause(clause) => {
                 let mut values = Vec::new();
                 for word in clause.values.iter().flatten() {
-                    values.extend(self.fields(&word.value)?);
+                    values.extend(self.listed(&word.value)?);
                 }
                 expand::check_set(&values)?;
                 self.for_each(clause, &values)

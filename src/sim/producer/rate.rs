@@ -26,7 +26,7 @@ impl Producer {
         if self.application.is_none() && until.is_none() {
             return Err("the producer is not running");
         }
-        self.rate.give(micro_records_per_second, until);
+        self.rate.give(micro_records_per_second, ctx.now, until);
         if let Some(application) = self.application.as_mut().or(self.ended.as_deref_mut()) {
             application.set_rate(&self.rate, ctx.now);
         }

@@ -246,7 +246,6 @@ impl Simulation {
             Command::ResizeHeap(broker, size) => cluster.resize_heap(*broker, *size)?,
             Command::Roll(broker) => cluster.roll(*broker)?,
             Command::RestartInTurn(broker) => cluster.restart_in_turn(ctx, *broker),
-            Command::RevertRate(_) => {}
             Command::DelayRequest(delay) => self.request_delays.push(*delay),
             Command::IdleTimeout(a, b, timeout) => {
                 let is_found = self.network.set_idle_timeout((*a, *b), |_| *timeout);
@@ -280,7 +279,7 @@ impl Simulation {
                 .acls
                 .retain(|acl| !filter.selects(acl)),
 
-            Command::Inquire(_) | Command::Follow { .. } => {}
+            Command::Inquire(_) | Command::RevertRate(_) | Command::Follow { .. } => {}
         }
         Ok(())
     }

@@ -76,6 +76,7 @@ impl Simulation {
         let restored: Vec<_> = clients
             .filter_map(|it| Some(self.template(it, undid?)))
             .collect();
+        let released = undid.map(|it| self.releases[it].at);
         self.releases.extend(release.map(Arc::new));
         self.config = Arc::new(config);
         self.reconfigurations += 1;
@@ -90,7 +91,9 @@ impl Simulation {
                     let producer = &mut producers[index.index()];
                     if deploy.application.rate.is_some() {
                         // A deploy's rate is in the new configuration.
-                        let rate = restored.get(position).map(|it| it.rate.clone());
+                        let before = restored.get(position).zip(released);
+                        let rate =
+                            before.map(|(it, at)| producer.given_rate().rolled_back(&it.rate, at));
                         producer.replace_given_rate(rate.unwrap_or_default());
                     }
                     producer.deploy(&mut ctx, deploy.application);

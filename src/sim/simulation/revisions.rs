@@ -17,7 +17,7 @@ use crate::sim::workload::GivenRate;
 /// A `set producer`, a rollback, or a deploy that does more than scale.
 #[derive(Debug)]
 pub(super) struct Release {
-    at: SimTime,
+    pub(super) at: SimTime,
     target: Target,
     /// A rollback has those of the releases that it undid.
     changes: ApplicationChanges,

@@ -9,8 +9,15 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(crate) struct GivenRate {
     /// The rate without `--for`. It belongs to the process, so a restart ends it.
     pub(crate) lasting: Option<u64>,
-    /// The rates with `--for`, each with its end. The newest is last, and hides the others.
-    bursts: Vec<(u64, SimTime)>,
+    /// The rates with `--for`. The newest is last, and hides the others.
+    bursts: Vec<Burst>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Burst {
+    rate: u64,
+    from: SimTime,
+    until: SimTime,
 }
 
 impl GivenRate {
@@ -22,22 +29,34 @@ impl GivenRate {
     }
 
     /// A rate without an end replaces all earlier ones.
-    pub(crate) fn give(&mut self, rate: u64, until: Option<SimTime>) {
+    pub(crate) fn give(&mut self, rate: u64, from: SimTime, until: Option<SimTime>) {
         self.bursts
-            .retain(|&(_, end)| until.is_some_and(|it| it < end));
+            .retain(|it| until.is_some_and(|end| end < it.until));
         match until {
-            Some(until) => self.bursts.push((rate, until)),
+            Some(until) => self.bursts.push(Burst { rate, from, until }),
             None => self.lasting = Some(rate),
         }
     }
 
-    fn bursts_from(&self, now: SimTime) -> impl Iterator<Item = &(u64, SimTime)> {
-        self.bursts.iter().rev().filter(move |it| now < it.1)
+    /// What a rollback to the rates `before` a release leaves. Later bursts are no part of it.
+    pub(crate) fn rolled_back(&self, before: &Self, released: SimTime) -> Self {
+        let mut restored = before.clone();
+        for it in self.bursts.iter().filter(|it| released < it.from) {
+            restored.give(it.rate, it.from, Some(it.until));
+        }
+        restored
+    }
+
+    fn bursts_from(&self, now: SimTime) -> impl Iterator<Item = &Burst> {
+        self.bursts.iter().rev().filter(move |it| now < it.until)
     }
 
     /// `None` if the loads' own schedules apply.
     pub(crate) fn at(&self, now: SimTime) -> Option<u64> {
-        self.bursts_from(now).next().map(|it| it.0).or(self.lasting)
+        self.bursts_from(now)
+            .next()
+            .map(|it| it.rate)
+            .or(self.lasting)
     }
 
     /// The schedule from `now` on of one of several `loads`, which share a given rate equally.
@@ -49,7 +68,7 @@ impl GivenRate {
         };
         let mut steps = Vec::new();
         let mut from = now;
-        for &(rate, until) in self.bursts_from(now) {
+        for &Burst { rate, until, .. } in self.bursts_from(now) {
             steps.push(step(from, rate / loads));
             from = until;
         }

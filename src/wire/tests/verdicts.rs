@@ -26,6 +26,11 @@ const OUTCOMES: [&str; 7] = [
 
 /// Runs `application`, and asserts which outcome expectations fail.
 fn assert_fails(expected: &[&str], application: impl Fn(&mut Cluster)) {
+    assert_outcomes(expected, &[], application);
+}
+
+/// The `unpromised` ones must be inconclusive.
+fn assert_outcomes(expected: &[&str], unpromised: &[&str], application: impl Fn(&mut Cluster)) {
     let expect = OUTCOMES
         .map(|it| format!("[[expect]]\nno = ['{it}']\n"))
         .concat();
@@ -36,7 +41,10 @@ fn assert_fails(expected: &[&str], application: impl Fn(&mut Cluster)) {
         cluster.skip(SimSpan::from_seconds(linger));
         let session = cluster.settled();
         for (name, judgement) in OUTCOMES.iter().zip(session.insight().judgements()) {
-            let outcome = Outcome::of(!expected.contains(name));
+            let outcome = match Outcome::of(!expected.contains(name)) {
+                Held if unpromised.contains(name) => Inconclusive,
+                outcome => outcome,
+            };
             assert_eq!(
                 judgement.outcome, outcome,
                 "after {linger} s: {judgement:?}"
@@ -88,12 +96,16 @@ fn transact(cluster: &mut Cluster, value: &str, commits: Option<bool>) {
 
 #[test]
 fn unreplicated_records_are_lost_even_if_the_app_ends_before_the_election() {
-    assert_fails(&["acknowledged-loss"], |cluster| {
-        cluster.command("link cut 1 2");
-        cluster.command("link cut 1 3");
-        send(cluster, 1, ("a", 1));
-        cluster.command("broker kill 1");
-    });
+    assert_outcomes(
+        &["acknowledged-loss"],
+        &["duplicate", "reorder"],
+        |cluster| {
+            cluster.command("link cut 1 2");
+            cluster.command("link cut 1 3");
+            send(cluster, 1, ("a", 1));
+            cluster.command("broker kill 1");
+        },
+    );
 }
 
 #[test]

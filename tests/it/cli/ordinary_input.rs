@@ -17,9 +17,8 @@ fn check(rest: &str, code: i32) -> crate::support::sandbox::Printed {
 #[test]
 fn broker_tables_need_no_cluster_table() {
     check(BROKERS, 0);
-    for rest in ["", "broker = []"] {
-        check(rest, 2).has("the cluster has no brokers");
-    }
+    check("", 2).has("the scenario has no [cluster]");
+    check("broker = []", 2).has("the cluster has no brokers");
 }
 
 #[test]
@@ -38,7 +37,7 @@ fn a_mistyped_command_gets_the_right_advice() {
 #[test]
 fn incremental_allocation_takes_a_codec_only_with_batches_below_one_chunk() {
     for (rest, code) in [
-        ("compression.type=lz4", 1),
+        ("compression.type=lz4", 2),
         ("compression.type=lz4\nbatch.size=16383", 0),
         ("compression.type=none", 0),
     ] {

@@ -110,6 +110,20 @@ fn a_lasting_rate_outlasts_a_burst_of_the_same_rate() {
 }
 
 #[test]
+fn a_burst_outlasts_the_rollback_of_an_earlier_rate() {
+    let commands = [
+        (5_000, "deploy shop rate=20"),
+        (10_000, "rate shop 100 --for 10s"),
+        (15_000, "rollback shop"),
+    ];
+    let records = offered("10", &commands.map(|(at, line)| (at, line.to_owned())));
+    assert!(
+        records.abs_diff(10 * 5 + 20 * 5 + 100 * 10 + 10 * 10) <= 6,
+        "{records}"
+    );
+}
+
+#[test]
 fn a_ramp_goes_on_after_a_burst() {
     let ramp = "[{ rate = 10 }, { from = '10s', rate = 210, ramp = '20s' }]";
     let records = offered(ramp, &[(5_000, "rate shop 50 --for 15s".to_owned())]);

@@ -306,6 +306,7 @@ const fn is_equal(one: &[u8], other: &[u8]) -> bool {
 }
 
 /// How an entry is read and exported.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct Reader<V> {
     read: Read<V>,
     kind: Option<MetricKind>,
@@ -332,11 +333,9 @@ const fn total<V>(read: Read<V>) -> Reader<V> {
 }
 
 /// For a metric that healthy traffic keeps raising.
-const fn growing<V>(reader: Reader<V>) -> Reader<V> {
-    Reader {
-        grows: true,
-        ..reader
-    }
+const fn growing<V>(mut reader: Reader<V>) -> Reader<V> {
+    reader.grows = true;
+    reader
 }
 
 /// The metric is the rate of the counter that `read` returns.

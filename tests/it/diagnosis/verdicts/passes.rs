@@ -277,6 +277,38 @@ fn a_missing_guarantee_is_inconclusive_only_where_it_matters() {
 }
 
 #[test]
+fn a_producer_without_retries_or_with_a_tight_transaction_is_spared_only_by_chance() {
+    let judged = |fault, options: &str| {
+        let sandbox = shop(&[fault], &["no = ['failed', 'aborted']"]);
+        verdicts(&report(
+            &sandbox,
+            &format!("--set load.1.rate=0.3 {options}"),
+        ))
+    };
+    let plain = "--set enable.idempotence=false";
+    assert_eq!(judged("10s broker restart 2", plain), "H");
+    assert_ne!(
+        judged("10s broker restart 2", &format!("{plain} --set retries=0")),
+        "H"
+    );
+
+    let transactions = "--set transactional.id=till --set load.1.transaction.every=5s";
+    let pause = |ms| {
+        let options = format!("{transactions} --set transaction.timeout.ms={ms}");
+        judged("11s producer pause shop --for 8s", &options)
+    };
+    assert_eq!(pause(14_000), "H");
+    assert_ne!(pause(12_000), "H");
+}
+
+#[test]
+fn a_group_that_falls_behind_may_yet_skip_records() {
+    let judged = |fault| verdicts(&report(&shop(&[fault], &["no = ['skipped']"]), ""));
+    assert_eq!(judged("20s consumer crash billing"), "?");
+    assert_eq!(judged("10s consumer pause billing --for 5s"), "H");
+}
+
+#[test]
 fn a_restart_that_happens_to_find_the_buffer_empty_is_no_pass() {
     // One record a second waits for 300 ms.
     let sandbox = shop(&["10.7s producer restart shop"], &["no = ['abandoned']"]);

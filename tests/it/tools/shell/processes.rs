@@ -28,6 +28,8 @@ const SIMPLE: &[&str] = &[
     "list=(@w @w); printf '[%s]' \"${list[@]}\" \"${list[*]}\" \"${list-none}\"; echo",
     "set -- @w @w",
     "set -a",
+    "shift; echo $?",
+    "{ echo wrong >&2; } 2>&1 | wc -l",
     "IFS=,",
     "IFS=' :'",
     "unset IFS",
@@ -131,7 +133,7 @@ impl Generator {
         let mut text = parts.next().unwrap_or_default().to_owned();
         for part in parts {
             let (hole, rest) = part.split_at(part.len().min(1));
-            text += &match hole {
+            let filling = match hole {
                 "v" => self.one(&["x", "y", "z"]).to_owned(),
                 "w" => self.filled(WORDS, place),
                 "t" => self.filled(TESTS, place),
@@ -143,7 +145,7 @@ impl Generator {
                 "q" => format!("'{}'", self.list(inner).replace('\'', r"'\''")),
                 other => format!("@{other}"),
             };
-            text += rest;
+            text.extend([&filling, rest]);
         }
         text
     }
@@ -181,14 +183,15 @@ fn check(seeds: std::ops::Range<u64>) {
         let script = Generator(ChaCha8Rng::seed_from_u64(seed)).script();
         let script = format!("{{ ( {script} ); echo status $?; }} 2> /dev/null");
 
-        // A refusal ends the input before the file is written.
+        // A refusal ends the input before the file is written. Text with `=` could be masked as a
+        // secret.
         let mut shell = start.clone();
         let _failure = shell.0.command(&format!("{script} > out"));
-        let Ok(simulated) = shell.0.command("cat out") else {
+        let Ok(simulated) = shell.0.command("tr = '~' < out") else {
             refused += 1;
             continue;
         };
-        let real = in_bash(&script);
+        let real = in_bash(&script).replace('=', "~");
         if real != simulated {
             differences.push(format!("{script}\nbash:\n{real}kdrill:\n{simulated}"));
         }

@@ -86,6 +86,7 @@ fn wrappers_and_builtins_have_the_statuses_of_the_real_ones() {
             "124",
         ),
         ("SECONDS=5; sleep 2 > /dev/null; [ $SECONDS = 7 ]", "0"),
+        ("seq 2 > f; sort f > f; [ -s f ]", "1"),
         ("echo a | xargs false", "123"),
         ("printf a | read x", "1"),
         ("x=; [ -n $x ]", "0"),
@@ -144,6 +145,12 @@ fn what_would_differ_from_bash_is_refused() {
         ("timeout 5 kubectl logs -f kafka-1", "cannot end"),
         ("f() { for it; do echo $it; done; }", "needs a list"),
         ("set -o noclobber", "is not supported"),
+        (
+            "for f in *.json; do echo $f; done",
+            "patterns for file names",
+        ),
+        ("exec > log", "without a command"),
+        ("printf -v x %s 1", "is not supported"),
         ("echo {a..c}", "brace expansion"),
         ("[[ $RANDOM -eq 0 ]]", "is not simulated"),
     ] {

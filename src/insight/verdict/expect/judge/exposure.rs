@@ -9,7 +9,7 @@ use crate::insight::observation::outcome::RecordOutcome;
 use crate::kafka::settings::Acks;
 use crate::sim::Simulation;
 use crate::sim::command::{BrokerFault, Command, LinkFault, ProducerFault};
-use crate::sim::config::{Config, Peer};
+use crate::sim::config::{Config, Peer, TransactionEnd};
 use crate::sim::fact::{Disconnect, Fact, Node, Stamped};
 use crate::sim::ids::{BrokerIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
@@ -28,6 +28,7 @@ pub(super) struct Exposure {
     killed: Vec<(SimTime, BrokerIndex)>,
     silenced: Vec<(SimTime, BrokerIndex)>,
     phases: Vec<Shift>,
+    paused: SortedMap<ProducerIndex, SimTime>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -44,6 +45,8 @@ enum Disruption {
     BrokenConnection,
     /// The producer's process died.
     Exit,
+    /// It was paused for this long.
+    Pause(SimSpan),
 }
 
 /// Moves all commands from one time on.
@@ -85,6 +88,18 @@ fn unpromised(
         };
     }
 
+    if let Disruption::Pause(span) = disruption {
+        // The pause can begin just before a commit.
+        let loads = config.producers[producer.index()].loads.iter();
+        let open = loads.filter_map(|it| match it.transaction?.ends {
+            TransactionEnd::Every(interval) => Some(interval),
+            TransactionEnd::Records(_) => Some(SimSpan::ZERO),
+        });
+        let longest = open.max().zip(client.transaction_timeout_ms());
+        let can_expire = longest.is_some_and(|(open, ms)| SimSpan::from_millis(ms) < open + span);
+        return Vec::from_iter(can_expire.then_some(RecordOutcome::Aborted));
+    }
+
     let can_lose = match client.acks() {
         Some(Acks::None) => true,
         Some(Acks::All) | None => false,
@@ -97,6 +112,7 @@ fn unpromised(
 
     let all = [
         (RecordOutcome::AcknowledgedLoss, can_lose),
+        (RecordOutcome::Failed, client.retries() == 0),
         (RecordOutcome::Duplicate, can_repeat),
         (RecordOutcome::Reorder, can_overtake),
         (RecordOutcome::OutOfOrderRead, can_overtake),
@@ -155,12 +171,20 @@ impl Exposure {
     pub(super) fn observe(&mut self, &Stamped { at, ref fact, .. }: &Stamped, config: &Config) {
         match *fact {
             Fact::CommandApplied(ref command) => {
-                use ProducerFault::{Crash, Restart};
-                if let Command::Producer(producer, Crash | Restart) = **command {
-                    self.note(at, Disruption::Exit, producer, config);
-                }
-                if let Command::Broker(broker, BrokerFault::Kill { .. }) = **command {
-                    self.killed.push((at, broker));
+                use ProducerFault::{Crash, Pause, Restart, Resume};
+                match **command {
+                    Command::Producer(producer, Crash | Restart) => {
+                        self.note(at, Disruption::Exit, producer, config);
+                    }
+                    Command::Producer(producer, Pause) => {
+                        self.paused.insert(producer, at);
+                    }
+                    Command::Producer(producer, Resume) => {
+                        let since = self.paused.remove(&producer).unwrap_or(at);
+                        self.note(since, Disruption::Pause(at.since(since)), producer, config);
+                    }
+                    Command::Broker(it, BrokerFault::Kill { .. }) => self.killed.push((at, it)),
+                    _ => {}
                 }
                 self.silenced
                     .extend(silenced_by(command).map(|it| (at, it)));
@@ -211,8 +235,9 @@ impl Exposure {
                 disruption: what,
                 last: at,
             });
-            // A source is read again only after its group has rebalanced.
-            let is_late = outcome == RecordOutcome::Repeat;
+            // A source is read again only after its group has rebalanced, and a transaction is
+            // aborted only at its coordinator's next check.
+            let is_late = matches!(outcome, RecordOutcome::Repeat | RecordOutcome::Aborted);
             chance.last = chance.last.max(if is_late { SimTime::NEVER } else { at });
         }
     }
@@ -302,9 +327,12 @@ impl Chance {
             Disruption::LeaderChange => "a change of leader",
             Disruption::BrokenConnection => "a broken connection",
             Disruption::Exit => "the death of its process",
+            Disruption::Pause(_) => "a pause",
         };
         let (harm, lack) = match outcome {
             RecordOutcome::AcknowledgedLoss => ("lose", "lacks acks=all"),
+            RecordOutcome::Failed => ("fail", "has retries=0"),
+            RecordOutcome::Aborted => ("abort", "then exceeds transaction.timeout.ms"),
             RecordOutcome::Duplicate => ("duplicate", "lacks enable.idempotence=true"),
             RecordOutcome::Repeat => ("repeat", "reads its source without transactions"),
             RecordOutcome::Abandoned | RecordOutcome::Unwritten => {

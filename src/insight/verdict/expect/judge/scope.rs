@@ -22,7 +22,8 @@ impl Judge {
             (_, Check::No { outcomes, .. }) => outcomes.clone(),
             (_, Check::Event(check)) => outcomes_of(&check.event),
             (_, Check::Limit(limit)) if limit.kind == LimitKind::MinDelivered => {
-                vec![RecordOutcome::AcknowledgedLoss, RecordOutcome::Unwritten]
+                use RecordOutcome::{Aborted, AcknowledgedLoss, Failed, Unwritten};
+                vec![AcknowledgedLoss, Unwritten, Failed, Aborted]
             }
             _ => Vec::new(),
         }
@@ -54,7 +55,12 @@ impl Judge {
             (_, Check::Limit(limit), Peer::Group(it)) => {
                 limit.kind == LimitKind::MaxLag && limit.selects(names::group(config, it))
             }
-            (_, Check::No { only, .. }, Peer::Producer(it)) => only.is_none_or(|only| only == it),
+            (_, Check::No { outcomes, only }, Peer::Producer(it)) => {
+                only.is_none_or(|only| only == it) && outcomes[..] != [RecordOutcome::Skipped]
+            }
+            (_, Check::No { outcomes, .. }, Peer::Group(_)) => {
+                outcomes.contains(&RecordOutcome::Skipped)
+            }
             (_, Check::Event(check), Peer::Producer(it)) => {
                 let mut patterns = check.producers.iter();
                 !outcomes_of(&check.event).is_empty()
