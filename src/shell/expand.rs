@@ -266,8 +266,10 @@ impl Machine<'_> {
                 if let Some(items) = splits.then(|| self.items(expr, is_quoted)).flatten() {
                     for (index, item) in items.iter().enumerate() {
                         work::spend(1, 2 * work::ITEM + item.len() * work::BYTE)?;
-                        if index > 0 {
+                        if index > 0 && is_quoted {
                             out.close();
+                        } else if index > 0 {
+                            out.push_separator();
                         }
                         push_value(out, item, is_quoted);
                     }

@@ -59,6 +59,14 @@ impl Fields {
         self.follows_blank = false;
     }
 
+    /// Stands between the items of a list without quotes, which bash joins and then splits.
+    pub(super) fn push_separator(&mut self) {
+        match self.separators.as_ref().and_then(|it| it.chars().next()) {
+            Some(first) => self.push_unquoted(first.encode_utf8(&mut [0; 4])),
+            None => self.close(),
+        }
+    }
+
     pub(super) fn push_unquoted(&mut self, mut text: &str) {
         let Some(separators) = self.separators.take() else {
             return self.push(text);

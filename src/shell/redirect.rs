@@ -116,7 +116,7 @@ impl Machine<'_> {
         status
     }
 
-    /// kdrill's own errors and notes always reach the terminal, wherever standard error is redirected.
+    /// kdrill's own errors and notes reach the terminal, wherever standard error is redirected.
     fn redirect(
         &mut self,
         redirect: &IoRedirect,

@@ -88,7 +88,10 @@ impl Scope {
         let hidden = hidden.filter_map(|(name, it)| Some((name, it.as_ref()?)));
         let bytes = |(name, it): (&String, &Variable)| {
             let items = it.items.iter().flat_map(|it| it.iter());
-            name.len() + items.map(String::len).sum::<usize>()
+            name.len()
+                + items
+                    .map(|it| it.len() + size_of::<String>())
+                    .sum::<usize>()
         };
         self.variables.iter().chain(hidden).map(bytes).sum()
     }

@@ -46,10 +46,11 @@ impl Machine<'_> {
         self.check_assignable(name)?;
         let now = self.now();
         let state = &mut *self.state;
-        work::spend(state.scope.size(), work::ITEM / 4)?;
+        let bytes = state.scope.bytes();
+        work::spend(state.scope.size() + bytes / 256, work::ITEM / 4)?;
         let replaced = state.scope.text(name).map_or(0, str::len);
         let added = name.len() + items.iter().map(String::len).sum::<usize>();
-        if state.scope.bytes() - replaced + added > TEXT_BYTES_MAX {
+        if bytes - replaced + added > TEXT_BYTES_MAX {
             return Err(filters::too_large().into());
         }
         state.secrets.learn_variable(name, &items.join("\n"))?;

@@ -90,11 +90,11 @@ impl Machine<'_> {
             for name in options.values("u") {
                 machine.state.scope.unset(name);
             }
-            let status = machine.run_with_environment(&options.operands);
+            let status = machine.run_with_environment(&options.operands)?;
             if options.operands.iter().all(|it| it.contains('=')) {
                 return machine.print_environment();
             }
-            status
+            Ok(status)
         })
     }
 
@@ -166,12 +166,9 @@ impl Machine<'_> {
                 [&words[..1], operands].concat(),
             ),
         };
-        expand::check_set(
-            arguments
-                .first()
-                .filter(|it| expand::vanishes(it))
-                .as_slice(),
-        )?;
+        // An unset `$0` would move the other arguments.
+        let unset = arguments.first().filter(|it| expand::vanishes(it));
+        expand::check_set(unset.as_slice())?;
         self.run_shell(switches, &arguments, &text)
     }
 

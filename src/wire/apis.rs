@@ -48,11 +48,11 @@ macro_rules! apis {
     };
 }
 
-// Later versions mostly name topics by id. No client that was tried needs one of them.
+// No client that was tried needs a later version.
 apis! {
     // librdkafka compresses only if version 0 is listed. As in Kafka 4, those below 3 are refused.
     Produce 0..=12 => produce::produce,
-    Fetch 4..=12 => fetch::fetch,
+    Fetch 4..=13 => fetch::fetch,
     ListOffsets 1..=8 => fetch::list_offsets,
     Metadata 0..=12 => metadata::metadata,
     OffsetCommit 2..=8 => offsets::commit,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use bytes::BytesMut;
 use kafka_protocol::ResponseError;
-use kafka_protocol::messages::fetch_request::FetchPartition;
+use kafka_protocol::messages::fetch_request::{FetchPartition, FetchTopic};
 use kafka_protocol::messages::fetch_response::{
     self, AbortedTransaction, FetchableTopicResponse, PartitionData,
 };
@@ -21,7 +21,7 @@ use kafka_protocol::messages::offset_for_leader_epoch_response::{
 };
 use kafka_protocol::messages::{
     FetchRequest, FetchResponse, ListOffsetsRequest, ListOffsetsResponse,
-    OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, ProducerId,
+    OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse, ProducerId, TopicName,
 };
 
 use super::batch::{write_gap, write_marker};
@@ -37,6 +37,8 @@ use crate::sim::log::partition::Partition;
 
 /// Below the default `fetch.max.bytes`, to limit the memory of unread responses.
 const RESPONSE_BYTES_MAX: u32 = 8 << 20;
+/// The first version of Fetch that names topics by id.
+const FETCH_BY_ID: i16 = 13;
 /// The timestamps of `ListOffsets` that stand for the ends of a log.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
@@ -258,28 +260,39 @@ fn limits(request: &FetchRequest, partition_bytes: i32, may_wait: bool) -> Fetch
     }
 }
 
+/// `None` for an unknown id.
+fn name_of(context: &Context<'_>, topic: &FetchTopic) -> Option<TopicName> {
+    if context.version < FETCH_BY_ID {
+        return Some(topic.topic.clone());
+    }
+    Some(context.topic_name(context.topic_with_id(topic.topic_id)?))
+}
+
 pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<FetchResponse> {
     let mut fetch = Fetch::without_session();
     let mut slots = Vec::new();
     let mut partition_bytes = 0;
     let mut any_diverges = false;
     for topic in &request.topics {
+        let name = name_of(context, topic);
         for wanted in &topic.partitions {
-            if is_internal(context, &topic.topic, wanted.partition) {
+            let Some(name) = &name else {
+                slots.push(Err(ResponseError::UnknownTopicId.into()));
+                continue;
+            };
+            if is_internal(context, name, wanted.partition) {
                 slots.push(Ok(None));
                 continue;
             }
             let slot = fetch.parts.len() as u32;
-            slots.push(
-                check(context, &topic.topic, wanted).map(|(index, diverges)| {
-                    any_diverges |= diverges;
-                    let from = wanted.fetch_offset as u64;
-                    fetch
-                        .parts
-                        .push(FetchPart::new(index, (slot, (0, slot)), from));
-                    Some((slot, index))
-                }),
-            );
+            slots.push(check(context, name, wanted).map(|(index, diverges)| {
+                any_diverges |= diverges;
+                let from = wanted.fetch_offset as u64;
+                fetch
+                    .parts
+                    .push(FetchPart::new(index, (slot, (0, slot)), from));
+                Some((slot, index))
+            }));
             partition_bytes = partition_bytes.max(wanted.partition_max_bytes);
         }
     }
@@ -321,6 +334,7 @@ pub(super) fn fetch(context: &mut Context<'_>, request: FetchRequest) -> Plan<Fe
             response
                 .with_partitions(partitions.collect())
                 .with_topic(topic.topic)
+                .with_topic_id(topic.topic_id)
         });
         FetchResponse::default().with_responses(topics.collect())
     })

@@ -129,14 +129,15 @@ impl Session {
         !failed.is_empty()
     }
 
-    /// The records that were lost, failed, duplicated, reordered, abandoned or copied again.
-    fn harm_by_chance(&self) -> [u64; 6] {
+    /// The records that were lost, failed, aborted, duplicated, reordered, abandoned or copied again.
+    fn harm_by_chance(&self) -> [u64; 7] {
         let total = self.insight.ledger().total();
         let groups = self.simulation.config().group_indices();
         let sources = groups.filter_map(|it| self.simulation.source_totals(it));
         [
             total.acknowledged_lost,
             total.failed(),
+            self.accounts().aborted.total(),
             total.duplicated,
             total.reordered,
             total.abandoned(),
@@ -145,7 +146,7 @@ impl Session {
     }
 
     /// Finds [`Session::harm_by_chance`] at a later time, without any other analysis.
-    fn scout(&self, until: SimTime) -> Task<Result<[u64; 6], Interrupted>> {
+    fn scout(&self, until: SimTime) -> Task<Result<[u64; 7], Interrupted>> {
         let mut copy = self.clone();
         copy.insight.reduce_to_trial();
         copy.insight.expect(&[].into());

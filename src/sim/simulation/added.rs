@@ -102,13 +102,9 @@ impl Simulation {
         producers[clone.index()] = twin;
     }
 
-    /// A clone runs the code that deploys have given its original.
+    /// A clone has the code and the load that deploys have given its original.
     fn copy_application(&mut self, original: ProducerIndex, clone: ProducerIndex) {
         let loads = self.config.producers[original.index()].loads.clone();
-        let own = &mut Arc::make_mut(&mut self.config).producers[clone.index()].loads;
-        for (own, original) in own.iter_mut().zip(loads) {
-            own.callback_time = original.callback_time;
-            own.records_per_client = original.records_per_client;
-        }
+        Arc::make_mut(&mut self.config).producers[clone.index()].loads = loads;
     }
 }

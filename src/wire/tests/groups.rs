@@ -275,14 +275,21 @@ fn a_batched_request_has_for_each_group_the_answer_of_a_single_one() {
 }
 
 #[test]
-fn a_topic_is_deleted_by_its_id() {
+fn a_topic_is_fetched_and_deleted_by_its_id() {
     let mut cluster = Cluster::new();
     let mut stream = cluster.connect(1);
     let all = m::MetadataRequest::default().with_topics(None);
     let id = cluster.call(&mut stream, 12, &all).topics[0].topic_id;
+    let mut fetch = fetch_request(0);
+    fetch.topics[0].topic_id = id;
     let topic = m::delete_topics_request::DeleteTopicState::default().with_topic_id(id);
     let request = m::DeleteTopicsRequest::default().with_topics(vec![topic]);
     for error in [0, kafka_protocol::ResponseError::UnknownTopicId.code()] {
+        let fetched = &cluster.call(&mut stream, 13, &fetch).responses[0];
+        assert_eq!(
+            (fetched.topic_id, fetched.partitions[0].error_code),
+            (id, error)
+        );
         let response = cluster.call(&mut stream, 6, &request);
         assert_eq!(response.responses[0].error_code, error);
         cluster.skip(SimSpan::from_seconds(1));

@@ -183,15 +183,15 @@ fn check(seeds: std::ops::Range<u64>) {
         let script = Generator(ChaCha8Rng::seed_from_u64(seed)).script();
         let script = format!("{{ ( {script} ); echo status $?; }} 2> /dev/null");
 
-        // A refusal ends the input before the file is written. Text with `=` could be masked as a
+        // A refusal ends the input before the file is written. Unchanged text could be masked as a
         // secret.
         let mut shell = start.clone();
         let _failure = shell.0.command(&format!("{script} > out"));
-        let Ok(simulated) = shell.0.command("tr = '~' < out") else {
+        let Ok(simulated) = shell.0.command("tr a-z= 'A-Z~' < out") else {
             refused += 1;
             continue;
         };
-        let real = in_bash(&script).replace('=', "~");
+        let real = in_bash(&script).to_uppercase().replace('=', "~");
         if real != simulated {
             differences.push(format!("{script}\nbash:\n{real}kdrill:\n{simulated}"));
         }

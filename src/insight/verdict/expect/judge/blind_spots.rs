@@ -215,7 +215,12 @@ impl Run<'_> {
         limits.filter_map(move |index| {
             let is_about = |client| judge.is_about(index, client, self.simulation);
             let reason = self.unreadable(&is_about);
-            let reason = reason.or_else(|| self.rising_backlog(&is_about));
+            let other = match judge.expectations[index].check {
+                Check::Limit(_) | Check::Metric(_) => "end the limit with `to`",
+                _ => "end the fault",
+            };
+            let rising = || Some(format!("{}, or {other}", self.rising_backlog(&is_about)?));
+            let reason = reason.or_else(rising);
             Some((index, reason.or_else(|| self.disk_full_soon(&is_about))?))
         })
     }
@@ -264,10 +269,7 @@ impl Run<'_> {
             };
             let subject = escaped(&backlog.subject.label(self.simulation.config()));
             is_about(client).then(|| {
-                format!(
-                    "the backlog of {subject} {state} at the end; try a later --until, or end the \
-                     limit with `to`"
-                )
+                format!("the backlog of {subject} {state} at the end; try a later --until")
             })
         })
     }
