@@ -107,10 +107,12 @@ impl Machine<'_> {
             Some(Sink::File { path, appends }) if status.is_ok() => {
                 self.write_file(&path, &text, appends)?;
             }
-            Some(Sink::StandardError) => match self.error_capture {
-                Some(index) => self.captures[index].push_str(&text),
-                None => self.note(text.trim_end()),
-            },
+            Some(Sink::StandardError) => {
+                match outer_errors.and_then(|it| self.captures.get_mut(it)) {
+                    Some(capture) => capture.push_str(&text),
+                    None => self.note(text.trim_end()),
+                }
+            }
             _ => {}
         }
         status

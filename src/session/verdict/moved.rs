@@ -129,7 +129,7 @@ impl Session {
         !failed.is_empty()
     }
 
-    /// The records that were lost, failed, aborted, duplicated, reordered, abandoned or copied again.
+    /// The counts of the records with each outcome that the instant of a fault can decide.
     fn harm_by_chance(&self) -> [u64; 7] {
         let total = self.insight.ledger().total();
         let groups = self.simulation.config().group_indices();

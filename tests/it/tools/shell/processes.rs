@@ -183,15 +183,22 @@ fn check(seeds: std::ops::Range<u64>) {
         let script = Generator(ChaCha8Rng::seed_from_u64(seed)).script();
         let script = format!("{{ ( {script} ); echo status $?; }} 2> /dev/null");
 
-        // A refusal ends the input before the file is written. Unchanged text could be masked as a
-        // secret.
+        // A refusal ends the input before the file is written. It is read in a cipher, because the
+        // terminal masks what may be a secret, such as the value in `set -- k=v`.
         let mut shell = start.clone();
         let _failure = shell.0.command(&format!("{script} > out"));
-        let Ok(simulated) = shell.0.command("tr a-z= 'A-Z~' < out") else {
+        let Ok(simulated) = shell.0.command("tr a-z= 'B-ZA~' < out") else {
             refused += 1;
             continue;
         };
-        let real = in_bash(&script).to_uppercase().replace('=', "~");
+        let plain = |c| match c {
+            'A' => 'z',
+            'B'..='Z' => char::from(c as u8 - 1).to_ascii_lowercase(),
+            '~' => '=',
+            other => other,
+        };
+        let simulated: String = simulated.chars().map(plain).collect();
+        let real = in_bash(&script);
         if real != simulated {
             differences.push(format!("{script}\nbash:\n{real}kdrill:\n{simulated}"));
         }
