@@ -12,7 +12,6 @@
 
 pub(crate) mod attempt;
 mod causes;
-pub(crate) mod clock;
 pub mod debrief;
 mod goals;
 pub(crate) mod grade;

@@ -18,6 +18,8 @@ pub(crate) enum Approach {
     Setting,
     /// A setting that decides how soon Kafka gives up on a peer.
     Timer,
+    /// An operator's command that ends the incident sooner.
+    Response,
     /// A setting that lets records wait until the cause has passed. It shortens no delay.
     Wait,
     /// The code or the number of instances of a service.
@@ -186,6 +188,10 @@ remedies! {
         price: "The calling thread is blocked meanwhile.",
         set: ["max.block.ms>=10000"],
     }
+    FailFast: Recovery {
+        advice: "A lower `max.block.ms` delivers no more records, but frees the calling thread \
+            sooner.",
+    }
     KeepMetadata: Setting {
         advice: "Let the client keep its metadata while no broker is reachable.",
         price: "It then does not find brokers that return at new addresses.",
@@ -229,6 +235,13 @@ remedies! {
     }
 
     // === An operator's actions ===
+    ActSooner: Response {
+        advice: "End the incident sooner.",
+    }
+    StopBroker: Response {
+        advice: "Stop the slow broker, so that the others take over its partitions.",
+        price: "Its partitions then lack a replica until it is back.",
+    }
     RollBack: Setting {
         advice: "Roll back the configuration change",
         further: ", or do not repeat it.",
@@ -421,7 +434,10 @@ remedies! {
     }
     SpreadKeyless: Setting {
         advice: "Let the partitioner spread records that need no key: send a null key, not an \
-            empty one.",
+            empty or constant one.",
+    }
+    DefaultPartitioner: Setting {
+        advice: "Remove `partitioner.class`, so that the default partitioner uses every partition.",
     }
     AdaptivePartitioner: Setting {
         advice: "Use the default partitioner of Java client 3.3 or later, which spreads \
@@ -499,6 +515,14 @@ remedies! {
         advice: "Raise the brokers' `transaction.max.timeout.ms`",
         further: ", or lower the client's timeout.",
         price: "A dead producer then blocks `read_committed` consumers for longer.",
+    }
+    ReuseTransactionalId: Setting {
+        advice: "Start the successor of a dead producer with the same `transactional.id`, which \
+            aborts the open transaction at once.",
+    }
+    SmallerStateLog: Setting {
+        advice: "Fit the replicas of `__transaction_state` to the number of brokers.",
+        price: "Transactions then have fewer copies of their state.",
     }
     ShorterTransactions: Setting {
         advice: "Lower `transaction.timeout.ms`",

@@ -33,6 +33,7 @@ pub mod serve;
 pub(crate) mod served;
 pub(crate) mod summary;
 mod text;
+pub(crate) mod timeline;
 #[doc(hidden)]
 pub mod trace;
 mod warnings;

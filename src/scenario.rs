@@ -40,6 +40,7 @@ mod snapshot;
 mod sources;
 #[cfg(test)]
 mod tests;
+pub(crate) mod time_of_day;
 mod timing;
 pub(crate) mod transplant;
 mod tree;
@@ -402,6 +403,7 @@ fn read(
     for set in &mut origin.overrides.set {
         *set = set::apply(&mut whole.table, set, sources, diagnostics);
     }
+    time_of_day::resolve(&mut whole.table, diagnostics);
     let span = Span::new(main, &(0..0));
     if !whole.torn.is_empty() {
         shape_of_torn(&whole, span, sources, diagnostics);

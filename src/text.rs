@@ -1,5 +1,6 @@
 //! Formatting, escaping and suggestions for text that users read, and lenient YAML indentation.
 
+pub(crate) mod clock;
 pub(crate) mod columns;
 pub mod number;
 pub(crate) mod pattern;

@@ -5,6 +5,7 @@
 
 mod consumers;
 mod differences;
+mod picture;
 mod text;
 
 use std::path::PathBuf;
@@ -14,6 +15,7 @@ use clap::{Args, ValueEnum};
 
 use super::dashboard::{self, Extras};
 use super::options;
+use super::options::image::size;
 use super::options::screen::ScreenOptions;
 use super::placement::{ClusterOptions, Placed};
 use super::{refuse, rendered, unwritten};
@@ -70,6 +72,9 @@ pub(crate) struct DiffArgs {
     /// Write the report to FILE atomically; implies --headless.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Size of an image in columns and rows.
+    #[arg(long, value_name = "WxH", default_value = "120x36", value_parser = size)]
+    size: (u16, u16),
     #[command(flatten)]
     screen: ScreenOptions,
     #[command(flatten)]
@@ -86,9 +91,13 @@ enum Format {
     Text,
     /// JSON with every value that differs.
     Json,
+    /// SVG image of both runs in paired lanes.
+    Svg,
+    /// The same as a PNG image.
+    Png,
 }
 
-crate::os::contents!(Format: Text => Text, Json => Json);
+crate::os::contents!(Format: Text => Text, Json => Json, Svg => Svg, Png => Png);
 
 /// One of the two runs.
 #[derive(Clone, Debug)]
@@ -104,6 +113,9 @@ impl DiffArgs {
     pub(crate) fn run(&self) -> Result<ExitCode, Exit> {
         let format = output_format(self.format, self.output.as_deref())?;
         let (a, b) = open_sides(self).map_err(refuse)?;
+        if matches!(format, Format::Svg | Format::Png) {
+            return picture::write(self, format, [a, b]).map(Into::into);
+        }
         let wants_report =
             self.headless || self.format.is_some() || self.output.is_some() || self.is_brief;
         if wants_report || !dashboard::has_terminal() || self.screen.is_plain() {
@@ -140,9 +152,9 @@ fn report(args: &DiffArgs, format: Format, a: Scenario, b: Scenario) -> Result<E
     let comparison = compare(&pair, args);
     // JSON has the p99 of each producer, and text that of each service, as in the summaries.
     let [before, after] = [&pair.a, &pair.b].map(|run| match format {
-        Format::Text => run.summary(),
         Format::Json => Summary::of(run.simulation(), run.insight())
             .with_instances(run.simulation(), run.insight()),
+        _ => run.summary(),
     });
     let [a, b] = [&pair.a, &pair.b];
     let mut changes = changes(&before, &after);
@@ -158,13 +170,12 @@ fn report(args: &DiffArgs, format: Format, a: Scenario, b: Scenario) -> Result<E
     caveats[1].extend(consumers::later_starts(b, a));
     let is_sizing = a.scenario().config.brokers.len() != b.scenario().config.brokers.len();
     let assumptions = Assumptions::union(&[a, b].map(|it| Assumptions::of_compared(it, is_sizing)));
-    let text = match format {
-        Format::Text => {
-            changes.retain(|it| !consumers::is_commit_timing(it, [a, b]));
-            let opening = text::opening(&comparison, &summaries, &changes, &caveats, &assumptions);
-            opening + &text::details(&comparison, &summaries, args.is_brief)
-        }
-        Format::Json => comparison.json(&summaries, &changes, &caveats, &assumptions),
+    let text = if format == Format::Json {
+        comparison.json(&summaries, &changes, &caveats, &assumptions)
+    } else {
+        changes.retain(|it| !consumers::is_commit_timing(it, [a, b]));
+        let opening = text::opening(&comparison, &summaries, &changes, &caveats, &assumptions);
+        opening + &text::details(&comparison, &summaries, args.is_brief)
     };
     match destination.write(&text) {
         Ok(()) if comparison.is_same() => Ok(Exit::Held),

@@ -23,7 +23,8 @@ use crate::command::units::{QuantityError, duration};
 use crate::os::progress::{ProgressLine, interrupt_flag, supervise};
 use crate::os::{Exit, open_output, output_format, protect_inputs};
 use crate::recording::screenshot::{self, Background, Format};
-use crate::scenario::Scenario;
+use crate::report::timeline::Timeline;
+use crate::scenario::{Scenario, time_of_day};
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::Run;
@@ -62,8 +63,8 @@ pub(crate) struct ShotArgs {
     cluster: ClusterOptions,
     #[command(flatten)]
     scale: ScaleOption,
-    /// Simulated time, such as 61s, or `key` for the scenario's key moment; the end of the run by
-    /// default.
+    /// Simulated time, such as 61s or 02:14:30, or `key` for the scenario's key moment; the end of
+    /// the run by default.
     #[arg(long, value_name = "TIME", value_parser = at, display_order = 0)]
     at: Option<At>,
     /// Expand one pane to full screen. It keeps a view that the scenario has chosen.
@@ -78,13 +79,16 @@ pub(crate) struct ShotArgs {
 #[derive(Clone, Copy)]
 enum At {
     Time(SimSpan),
+    /// In milliseconds since midnight.
+    TimeOfDay(i64),
     KeyMoment,
 }
 
 fn at(text: &str) -> Result<At, QuantityError> {
-    match text {
-        "key" => Ok(At::KeyMoment),
-        time => duration(time).map(At::Time),
+    match (text, time_of_day::parse(text)) {
+        ("key", _) => Ok(At::KeyMoment),
+        (_, Some(millis)) => Ok(At::TimeOfDay(millis)),
+        (time, None) => duration(time).map(At::Time),
     }
 }
 
@@ -135,6 +139,9 @@ impl ShotArgs {
         self.lay_out(&mut run);
         let _progress = supervise(&run.session.scenario().name, Some(interrupted.clone()));
         self.advance(&mut run, &interrupted)?;
+        if self.pane.is_none() {
+            run.send(FrontEndMsg::Picture(Timeline::for_picture(&run.session)));
+        }
 
         let mut buffer = Buffer::empty(self.lay_out(&mut run));
         let _cursor = run.draw(&mut buffer);
@@ -150,6 +157,18 @@ impl ShotArgs {
     fn advance(&self, run: &mut Run, interrupted: &AtomicBool) -> Result<(), Exit> {
         match self.at {
             Some(At::Time(at)) => run.go_showing_progress(SimTime::ZERO + at, interrupted),
+            Some(At::TimeOfDay(millis)) => {
+                let start = run.session.clock().0;
+                let at = start.map(|it| time_of_day::since_start(millis, it));
+                let at = at.filter(|&it| it <= run.session.end()).ok_or_else(|| {
+                    refuse(
+                        "error: --at is no time of day in this run\n\nthe run begins at the \
+                        scenario's `start`, in UTC"
+                            .to_owned(),
+                    )
+                })?;
+                run.go_showing_progress(at, interrupted);
+            }
             Some(At::KeyMoment) => {
                 run.session.play_unchanged_lesson()?;
                 go_to_key(run, interrupted)
@@ -182,7 +201,14 @@ fn start(scenario: Scenario, settings: Settings) -> Run {
         Memory::ForwardsOnly
     };
     let session = Session::open(scenario, memory);
-    Run::new(session, settings, Speed::REAL, Origin::CommandLine)
+    picture_of(session, settings)
+}
+
+/// A dashboard that is only drawn.
+pub(super) fn picture_of(session: Session, settings: Settings) -> Run {
+    let mut run = Run::new(session, settings, Speed::REAL, Origin::CommandLine);
+    run.send(FrontEndMsg::Picture(Timeline::default()));
+    run
 }
 
 /// Advances to the key moment or, in a rehearsal without a key caption, to the first page.

@@ -112,7 +112,7 @@ impl MeasuredChange {
         }
     }
 
-    const fn aim(label: String, shown: [String; 2], amounts: [Option<f64>; 2]) -> Self {
+    pub(super) const fn aim(label: String, shown: [String; 2], amounts: [Option<f64>; 2]) -> Self {
         Self {
             label,
             shown,
@@ -207,7 +207,7 @@ pub(crate) fn chosen(effects: &[MeasuredChange], rows: usize) -> &[MeasuredChang
 }
 
 /// The measures that show a symptom, the most telling first.
-fn measures_of(symptom: Symptom) -> impl Iterator<Item = Measure> {
+pub(super) fn measures_of(symptom: Symptom) -> impl Iterator<Item = Measure> {
     let first = match symptom {
         Symptom::Unsent => Some(Measure::NeverSent),
         Symptom::Stuck | Symptom::Ending(Hazard::RisingBacklog) => Some(Measure::Unsettled),

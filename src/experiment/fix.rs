@@ -10,6 +10,7 @@ mod label;
 pub(crate) mod limits;
 mod operations;
 mod records;
+pub(crate) mod responses;
 pub(crate) mod size;
 mod subset;
 mod target;
@@ -30,7 +31,6 @@ use crate::scenario::secrets::redact_override;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::sim::fact::symptom::SymptomKind;
-use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
 use draft::Draft;
 use label::Shown;
@@ -50,7 +50,9 @@ pub(crate) struct Fix {
     /// The `--set` argument that leaves them out, with secrets masked.
     omission: Option<String>,
     /// Since when the run has been without all of them anyway.
-    ended_at: Option<SimTime>,
+    ended_at: Option<String>,
+    /// What an operator would have run, and when, as a sentence.
+    response: Option<String>,
     /// The changes as the user would make them.
     shown: Vec<Shown>,
     /// The changes whose values replays choose.
@@ -126,11 +128,11 @@ impl Fix {
 
     /// A change that has ended needs no repair, and a second rollback would bring it back.
     fn advice_for(&self, remedy: Remedy) -> String {
-        match (remedy, self.ended_at) {
-            (Remedy::RollBack | Remedy::RemoveDenial | Remedy::GrantAccess, Some(at)) => format!(
-                "Do not repeat the configuration change. It ended at {:.0} s.",
-                at.as_seconds()
-            ),
+        match (remedy, &self.ended_at, &self.response) {
+            (Remedy::RollBack | Remedy::RemoveDenial | Remedy::GrantAccess, Some(at), _) => {
+                format!("Do not repeat the configuration change. It ended at {at}.")
+            }
+            (.., Some(response)) => response.clone(),
             _ => remedy.advice().to_owned(),
         }
     }
@@ -354,6 +356,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::LargerBuffer => timeouts::larger_buffer,
         Remedy::KeepMetadata => timeouts::keep_metadata,
         Remedy::LongerBlock => timeouts::longer_block,
+        Remedy::FailFast => timeouts::fail_fast,
         Remedy::ShorterRequests => timeouts::shorter_requests,
         Remedy::FasterFailover => timeouts::faster_failover,
         Remedy::FasterIsrShrink => timeouts::faster_isr_shrink,
@@ -397,6 +400,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::NoCompaction => records::no_compaction,
         Remedy::SpreadKeyless => records::spread_keyless,
         Remedy::DistinctKeys => records::distinct_keys,
+        Remedy::DefaultPartitioner => records::default_partitioner,
         Remedy::AdaptivePartitioner => records::adaptive_partitioner,
         Remedy::AnyRack => records::any_rack,
         Remedy::RefreshMetadata => records::refresh_metadata,
@@ -411,6 +415,8 @@ fn fit_of(remedy: Remedy) -> Fit {
         Remedy::CommitSooner => transactions::commit_sooner,
         Remedy::LargerTransactions => transactions::larger_transactions,
         Remedy::LongerTransactions => transactions::longer_transactions,
+        Remedy::ReuseTransactionalId => transactions::reuse_transactional_id,
+        Remedy::SmallerStateLog => transactions::smaller_state_log,
         Remedy::ShorterTransactions => transactions::shorter_transactions,
         Remedy::KeepTransactionalIds => transactions::keep_transactional_ids,
         Remedy::VerifyTransactions => transactions::verify_transactions,
@@ -448,8 +454,11 @@ fn fit_of(remedy: Remedy) -> Fit {
         | Remedy::LongerRequests => |draft| draft.advise(),
         // Only the user knows for how long records must be kept.
         Remedy::LimitRetention => |draft| draft.advise(),
+        // These need the time of the incident, and are tried after the other remedies.
+        Remedy::ActSooner
+        | Remedy::StopBroker
         // These leave out a fault, so they apply only where one is the cause.
-        Remedy::RollBack
+        | Remedy::RollBack
         | Remedy::RepairDisk
         | Remedy::RestoreBroker
         | Remedy::RepairNetwork

@@ -1,9 +1,11 @@
-//! Tests the explanations of a finished run by replaying it without a fault, or with a fix.
+//! Tests the explanations of a finished run by replaying it without a fault or an action, or with a
+//! fix.
 //!
 //! Invariants:
 //! - A replay runs in a session of its own and never changes the run that it explains.
 //! - Which replays run, and how far, depends only on counts of events, never on time or cores.
 
+pub(crate) mod actions;
 pub(crate) mod bottleneck;
 pub(crate) mod causes;
 pub(crate) mod chains;
@@ -14,9 +16,11 @@ pub(crate) mod offers;
 mod outcome;
 pub(crate) mod outlook;
 pub(crate) mod problem;
+mod responses;
 mod suggestions;
 #[cfg(test)]
 mod tests;
+pub(crate) mod toll;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -27,6 +31,7 @@ use crate::insight::diagnosis::triage::{Symptom, Triage};
 use crate::insight::run_summary::RunSummary;
 use crate::os::interrupt;
 use crate::os::task::{Task, cores};
+use crate::rehearsal::log::Scheduled;
 use crate::scenario::Scenario;
 use crate::session::faults::Fault;
 use crate::session::until::Stride;
@@ -82,16 +87,25 @@ impl FromStr for Budget {
 }
 
 /// How a replay differs from the run.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 struct Variation {
     /// Indexes of the omitted faults, ascending.
     omitted: Vec<usize>,
+    /// Omitted actions, in time order.
+    withheld: Vec<Scheduled>,
     /// Whether the omitted deploys still restart their clients.
     keeps_restarts: bool,
     /// Added to the seed.
     seed: u64,
     /// Values of `--set`.
     overrides: Vec<String>,
+}
+
+impl Variation {
+    /// Whether it is the run itself, apart from faults that it leaves out.
+    const fn only_omits_faults(&self) -> bool {
+        self.seed == 0 && self.overrides.is_empty() && self.withheld.is_empty()
+    }
 }
 
 /// Why a replay has no outcome.
@@ -140,6 +154,8 @@ struct Replayer<'a> {
     budget: Budget,
     /// Whether it tries no fix that leaves out a command.
     keeps_commands: bool,
+    /// The number of problems whose fixes it tries.
+    fixed_problems: usize,
     priority: Priority,
     /// In events: the original run's cost, the replays' total, and what is left at each priority.
     cost: u64,
@@ -153,6 +169,7 @@ impl<'a> Replayer<'a> {
         Self {
             run,
             keeps_commands: false,
+            fixed_problems: findings::PROBLEMS_MAX,
             triage: &summary.triage,
             faults: run.suspect_faults(),
             outcomes: vec![(
@@ -250,7 +267,7 @@ impl<'a> Replayer<'a> {
         }
         let share = self.available() / due.len().max(1) as u64;
         // The others can run while this thread takes the snapshots.
-        due.stable_sort_by_key(|it| !it.omitted.is_empty());
+        due.stable_sort_by_key(|it| !it.omitted.is_empty() || !it.withheld.is_empty());
         let mut running = VecDeque::new();
         for variation in due {
             if running.len() == cores()
@@ -289,10 +306,10 @@ impl<'a> Replayer<'a> {
     ) -> Result<Task<Played>, Skipped> {
         interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
         let spent = self.spent;
-        let shares_start =
-            variation.seed == 0 && variation.overrides.is_empty() && self.faults.len() > 1;
-        let mut session = match variation.omitted.first() {
-            Some(&first) if shares_start => self.before(self.faults[first].at, share)?,
+        let shares_start = variation.only_omits_faults() && self.faults.len() > 1;
+        let mut session = match (variation.omitted.first(), variation.withheld.first()) {
+            (Some(&first), _) if shares_start => self.before(self.faults[first].at, share)?,
+            (None, Some(first)) => self.before(first.at, share)?,
             _ => self.open(variation)?,
         };
         let share = share.saturating_sub(self.spent - spent);
@@ -300,6 +317,7 @@ impl<'a> Replayer<'a> {
         if variation.seed > 0 {
             session.stop_diagnosing();
         }
+        session.omit(&variation.withheld);
         for &fault in &variation.omitted {
             session.omit(&self.faults[fault].commands);
             if variation.keeps_restarts {

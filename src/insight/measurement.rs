@@ -7,6 +7,7 @@ pub(crate) mod delay;
 pub(crate) mod ending;
 pub(crate) mod hazard;
 pub(crate) mod history;
+pub(crate) mod impact;
 pub(crate) mod obstacle;
 pub(crate) mod pipeline;
 pub(crate) mod skew;

@@ -1,8 +1,10 @@
 //! Reads the accounts and the limits on them at a fixed interval, whatever the scenario's `sample`.
 
 use super::Insight;
+use crate::insight::diagnosis::warning::Subject;
 use crate::insight::measurement::accounts::{GroupAccount, READING_INTERVAL};
 use crate::insight::measurement::history::{History, Sources};
+use crate::insight::measurement::impact::{Period, Periods};
 use crate::sim::Simulation;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
@@ -46,6 +48,16 @@ impl Insight {
         if is_due {
             self.complete_reading(simulation);
         }
+    }
+
+    /// When a producer's records were late, failed or went unsent, or a group was behind.
+    pub(crate) fn trouble_of(&self, subject: Subject) -> &[Period] {
+        let periods = match subject {
+            Subject::Producer(it) => self.curves.producers.get(&it).map(|it| &it.trouble),
+            Subject::Group(it) => self.group_accounts.get(it.index()).map(|it| &it.trouble),
+            _ => None,
+        };
+        periods.map_or(&[], Periods::all)
     }
 
     /// Records the dashboard's history from the sample at `start` on, unless it already does.

@@ -15,12 +15,12 @@ use crate::sim::Simulation;
 use crate::sim::time::SimSpan;
 
 use super::attempt::Attempt;
-use super::clock::Clock;
 use super::handover::Handover;
 use super::playbook::Twist;
 use super::score::{Budget, Item};
 use super::transcript::Transcript;
 use super::{Loss, Mode, Rehearsal, Verdict, grade};
+use crate::text::clock::Clock;
 use actions::{ActionLine, Diagnosis, RequirementLine, StepLine};
 use comparison::Outcome;
 use incident::{GoalLine, PageLine, Records, Times, WarningLine};

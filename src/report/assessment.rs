@@ -1,7 +1,8 @@
 //! The short diagnosis of a finished run that the dashboard's end card shows for a scenario without
-//! a lesson: the report's result and cause, and the fixes to try.
+//! a lesson: the report's result and timeline, and the fixes to try.
 
-use super::answer::{Answer, Section};
+use super::answer::Answer;
+use super::timeline::Timeline;
 use super::{Format, Report};
 use crate::compact::Sort;
 use crate::experiment::fix::Fix;
@@ -12,8 +13,7 @@ use crate::text::strings::escaped;
 /// All texts are escaped.
 pub(crate) struct Assessment {
     pub(crate) result: String,
-    /// The cause of the main problem; empty without a problem.
-    pub(crate) cause: String,
+    pub(crate) timeline: Timeline,
     /// The best fix of each problem first.
     pub(crate) fixes: Vec<Proposal>,
     /// What the report advises for the main problem, apart from its fixes.
@@ -65,11 +65,11 @@ impl Assessment {
         let main = report.findings.problems.first();
         Self {
             result: super::result::with_counts(&report, false),
-            cause: answer.cause().unwrap_or_default(),
+            timeline: report.timeline.clone(),
             fixes,
             advice: match main.filter(|it| it.proposed_fix().is_some()) {
                 Some(problem) => problem.better_advice().map(|it| it.advice().to_owned()),
-                None => answer.main().map(Section::fix),
+                None => answer.fix(),
             },
             counterfactual: main.and_then(|it| it.counterfactual.clone()),
         }

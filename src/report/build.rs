@@ -13,10 +13,12 @@ use super::lesson::Lesson;
 use super::problems::Description;
 use super::served::RealClients;
 use super::summary::SummaryTable;
+use super::timeline::Timeline;
 use super::{Format, Warned, outlook};
 use crate::experiment::replay::Budget;
 use crate::experiment::replay::findings::Findings;
 use crate::insight::diagnosis::why;
+use crate::insight::measurement::accounts::simulated;
 use crate::insight::measurement::accounts::thresholds::is_remarkable;
 use crate::insight::run_summary::RunSummary;
 use crate::session::assumptions::Assumptions;
@@ -94,6 +96,7 @@ impl Report {
         let diagnoses = findings.diagnoses.iter();
         let caveats = session.caveats().into_iter();
         let command_line = CommandLine::of(session);
+        let descriptions = Description::all(&findings, session, summary);
         Self {
             format: FORMAT,
             scenario: session.scenario().name.clone(),
@@ -131,14 +134,15 @@ impl Report {
             focus: FocusSummary::of(simulation),
             real_clients,
             seeds: None,
-            descriptions: Description::all(&findings, session, summary),
+            timeline: Timeline::of(session, &findings, &descriptions),
+            descriptions,
             lesson: Lesson::of(session),
             own_waiting: own_waiting(session),
             outlook: outlook::sentences(&findings.outlook, session),
             caveats: caveats.chain(session.lesson_caveat()).collect(),
             is_strict: false,
             command_line,
-            now: session.now(),
+            failed_but_written: failed_but_written(session),
             findings,
         }
     }
@@ -155,6 +159,16 @@ fn own_waiting(session: &Session) -> Option<String> {
     };
     let mut limited = simulation.exact_producers().filter(is_limited);
     limited.find_map(|it| why::own_waiting(it, simulation))
+}
+
+/// An aborted transaction hides its records, so sending those again is right.
+fn failed_but_written(session: &Session) -> u64 {
+    let config = session.simulation().config();
+    let producers = simulated(session.simulation());
+    let plain = producers.filter(|&it| names::transactional_id(config, it).is_none());
+    plain
+        .map(|it| session.insight().ledger().of(it).failed_present)
+        .sum()
 }
 
 fn transactions(session: &Session) -> BTreeMap<String, TransactionSummary> {

@@ -18,6 +18,7 @@ use crate::insight::diagnosis::why::Link;
 use crate::insight::observation::names;
 use crate::sim::config::Config;
 use crate::sim::fact::ErrorClass;
+use crate::text::clock::Clock;
 use crate::text::strings::escaped;
 
 /// The most chains that the text report shows for one kind of harm.
@@ -115,10 +116,14 @@ impl Diagnosis {
     }
 
     /// The harm, with its end.
-    fn headline(&self) -> Step {
+    fn headline(&self, clock: Clock) -> Step {
         let mut headline = self.chain[0].clone();
         if headline.seconds != Some(self.last_seconds) {
-            let _written = write!(headline.text, " (until {:.3} s)", self.last_seconds);
+            let _written = write!(
+                headline.text,
+                " (until {})",
+                clock.precise(self.last_seconds)
+            );
         }
         headline
     }
@@ -162,19 +167,20 @@ impl Group<'_> {
             && own.mechanisms().eq(other.mechanisms())
     }
 
-    fn write(&self, text: &mut String, links: &[Link]) {
+    fn write(&self, text: &mut String, links: &[Link], clock: Clock) {
         *text += if text.is_empty() {
             "\nDiagnosis\n"
         } else {
             "\n"
         };
+        let width = clock.precise(0.0).len().max(11);
         let mut row = |step: &Step, arrow, note| {
             let time = step
                 .seconds
-                .map_or_else(String::new, |it| format!("{it:.3} s"));
+                .map_or_else(String::new, |it| clock.precise(it));
             line(
                 text,
-                &format!("  {time:>11}  {arrow}"),
+                &format!("  {time:>width$}  {arrow}"),
                 &(escaped(&step.text) + note),
             );
         };
@@ -233,7 +239,7 @@ fn chains_of(index: usize, report: &Report) -> Vec<Group<'_>> {
     chains.stable_sort_by_key(|it| Reverse(it.records));
     chains
         .iter()
-        .map(|it| group(it.headline(), &it.explained))
+        .map(|it| group(it.headline(report.timeline.clock), &it.explained))
         .collect()
 }
 
@@ -260,7 +266,7 @@ pub(super) fn text(report: &Report, shown: Option<&Trial>) -> String {
             if own[..rank].iter().any(|it| group.repeats(it)) {
                 links = &links[links.len() - 1..];
             }
-            group.write(&mut text, links);
+            group.write(&mut text, links, report.timeline.clock);
         }
         if let Some(more @ 1..) = own.len().checked_sub(CHAINS_MAX) {
             let _written = writeln!(text, "\n               … {more} more in `--format json`");

@@ -4,28 +4,17 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::{harms, outlook};
-use crate::compact::push_new;
-use crate::experiment::effects::{self, MeasuredChange, Role};
+use super::outlook;
+use crate::experiment::effects::MeasuredChange;
 use crate::experiment::fix::Fix;
 use crate::experiment::replay::fixes::{FixVerdict, Trial};
-use crate::insight::comparison::Measure;
-use crate::insight::diagnosis::triage::{Class, Symptom};
+use crate::remedy::Approach;
 use crate::scenario::Source;
 use crate::scenario::document::Document;
 use crate::scenario::secrets::redact_override;
 use crate::session::Session;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::time::SimTime;
 use crate::text::strings::{append, escaped};
-
-/// The most rows of a table, unless there are more kinds of new harm.
-const ROWS_MAX: usize = 3;
-/// Late records that a fix leaves are mentioned from this wait on.
-const STALL: SimSpan = SimSpan::from_seconds(2);
-/// The most failed trials that an answer names.
-const FAILURES_MAX: usize = 2;
-/// The most remaining harms that are named.
-const LEFT_MAX: usize = 2;
 
 /// A trial with what is needed to describe it. All its texts are escaped.
 #[derive(Clone, Copy)]
@@ -37,92 +26,55 @@ pub(super) struct Tried<'a> {
     pub(super) columns: [&'static str; 2],
 }
 
-impl<'a> Tried<'a> {
-    fn rows(self) -> &'a [MeasuredChange] {
-        let effects = &self.trial.effects;
-        let harms = effects.partition_point(|it| it.role <= Role::Harm);
-        effects::chosen(effects, ROWS_MAX.max(harms))
+impl Tried<'_> {
+    /// Whether its replay has not refuted it.
+    pub(super) fn is_proposed(self) -> bool {
+        self.trial.verdict <= FixVerdict::Untested
     }
 
     /// What to do, where, and the price that no replay shows. With a table, `Try it` already says
     /// how to simulate any other change.
-    pub(super) fn instruction(self, has_table: bool) -> String {
+    fn instruction(self, has_table: bool) -> String {
         let fix = &self.trial.fix;
-        let is_needed = !has_table || fix.has_real_values();
+        let is_needed =
+            fix.approach() != Approach::Response && (!has_table || fix.has_real_values());
         escaped(
             &fix.sentences(is_needed.then(|| fix.instruction()))
                 .join(" "),
         )
     }
 
-    /// Clauses on the other harms that it leaves. Its figures show what is left of its own symptom,
-    /// and a lesser warning would add nothing.
-    fn remaining_harms(self, has_table: bool) -> Vec<String> {
+    /// Why its replay has refuted it, as a predicate.
+    fn refutation(self) -> String {
         let trial = self.trial;
-        let left = trial
-            .leaves
-            .iter()
-            .filter_map(|&(symptom, amount)| match symptom {
-                _ if symptom == trial.symptom => None,
-                Symptom::Late | Symptom::Stuck => {
-                    let shows_wait = has_table
-                        && self
-                            .rows()
-                            .iter()
-                            .any(|it| it.measure == Some(Measure::Latency));
-                    let wait = trial
-                        .longest_wait
-                        .filter(|&it| STALL <= it && !shows_wait)?;
-                    Some(format!(
-                        "records wait for up to {}",
-                        Measure::Latency.text(Some(wait.as_seconds()))
-                    ))
-                }
-                Symptom::Warning(kind) if symptom.class() <= Class::Blocked => {
-                    Some(kind.definition().summary.to_owned())
-                }
-                Symptom::Warning(_) | Symptom::Expectations => None,
-                _ => Some(harms::clause(symptom, amount)),
-            });
-        let mut left: Vec<_> = left.collect();
-        left.dedup();
-        left.truncate(LEFT_MAX);
-        left
+        let text = match (trial.verdict, &trial.broken) {
+            (FixVerdict::Harmful, Some(name)) if trial.has_effect => {
+                return format!("fails the expectation \"{}\"", escaped(name));
+            }
+            (FixVerdict::Harmful, _) => "does worse harm",
+            (FixVerdict::Postpones, _) => "only postpones the harm",
+            (FixVerdict::Insufficient, _) => "is not enough",
+            _ => "has no effect",
+        };
+        text.to_owned()
     }
 
-    /// Sentences on what the figures do not show: an uncertain verdict, and what the fix leaves.
-    pub(super) fn reservations(self, has_table: bool) -> Vec<String> {
+    /// Sentences on what its table does not show.
+    fn reservations(self) -> Vec<String> {
         let trial = self.trial;
-        let verdict = match (trial.verdict, &trial.broken) {
-            (FixVerdict::Helps, _) => None,
-            (FixVerdict::Untested, _) => Some(format!("This is untested: {}.", self.obstacle)),
-            (FixVerdict::Inconclusive, _) => {
-                Some("Another seed does as well without it.".to_owned())
+        match trial.verdict {
+            FixVerdict::Untested => return vec![format!("This is untested: {}.", self.obstacle)],
+            FixVerdict::Inconclusive => {
+                return vec!["Another seed does as well without it.".to_owned()];
             }
-            (FixVerdict::Harmful, Some(name)) if trial.has_effect => {
-                Some(format!("It fails the expectation \"{}\".", escaped(name)))
-            }
-            (FixVerdict::Harmful, _) => Some("It does worse harm.".to_owned()),
-            (FixVerdict::Postpones, _) => {
-                Some("It leaves the records undelivered or the backlog growing.".to_owned())
-            }
-            (FixVerdict::Insufficient | FixVerdict::NoEffect, _) => {
-                Some("It does not help.".to_owned())
-            }
-        };
-        if let Some(verdict) = verdict {
-            return vec![verdict];
+            _ => {}
         }
 
-        let left = self.remaining_harms(has_table);
         let need = trial.fix.need.iter();
         let mut sentences: Vec<_> = need
             .map(|it| format!("A replay needs about {it}."))
             .collect();
         sentences.extend(outlook::unfinished_roll(trial.unrolled).map(|it| it + "."));
-        if !left.is_empty() {
-            sentences.push(format!("Even then, {}.", harms::joined(&left)));
-        }
         if trial.worsens_other_problem {
             sentences
                 .push("The worse figures belong to another problem, and may be chance.".to_owned());
@@ -142,50 +94,29 @@ impl<'a> Tried<'a> {
         sentences
     }
 
-    /// Its gain and its prices as a sentence, for where there is no table.
-    fn outcome(self) -> Option<String> {
-        let rows = || {
-            self.trial
-                .effects
-                .iter()
-                .filter(|it| it.amounts.iter().all(Option::is_some))
-        };
-        let aim = rows().find(|it| it.role == Role::Aim);
-        let size = |it: &&MeasuredChange| it.amounts[0].unwrap_or_default() as u64;
-        let gain = rows().filter(|it| it.role == Role::Gain).max_by_key(size);
-        let gains: Vec<_> = aim.into_iter().chain(gain).map(describe).collect();
-        let prices: Vec<_> = rows()
-            .filter(|it| it.is_worse && self.rows().contains(it))
-            .map(describe)
-            .collect();
-
-        if gains.is_empty() {
-            let clause = harms::clause(self.trial.symptom, self.trial.amount?);
-            return Some(format!("In a replay, {clause}."));
+    /// What to do, or why it is no fix. `has_table` tells whether its table and `Try it` follow.
+    pub(super) fn sentences(self, has_table: bool) -> String {
+        if !self.is_proposed() {
+            return format!(
+                "{} {}.",
+                escaped(&self.trial.fix.title()),
+                self.refutation()
+            );
         }
-        let gains = harms::joined(&gains);
-        Some(match prices[..] {
-            [] => format!("In a replay, this {gains}."),
-            _ => format!("In a replay, this {gains}, but {}.", harms::joined(&prices)),
-        })
+        let mut sentences = vec![self.instruction(has_table)];
+        sentences.extend(self.reservations());
+        sentences.join(" ")
     }
 
-    /// What to do and what a replay showed, or why it is no fix.
+    /// [`Tried::sentences`], and its table in one line.
     pub(super) fn paragraph(self) -> String {
-        let mut sentences = vec![match self.trial.verdict {
-            FixVerdict::Helps | FixVerdict::Inconclusive | FixVerdict::Untested => {
-                self.instruction(false)
-            }
-            _ => format!("Tried: {}.", escaped(&self.trial.fix.label())),
-        }];
-        sentences.extend(self.outcome());
-        sentences.extend(self.reservations(false));
-        sentences.join(" ")
+        let figures = inline(self.trial).map(|it| format!(" In a replay: {it}."));
+        self.sentences(false) + &figures.unwrap_or_default()
     }
 
     /// Its before-and-after rows, each indented by `margin`. It is empty if it has none.
     pub(super) fn table(self, margin: usize) -> String {
-        let rows = self.rows();
+        let rows = &self.trial.table;
         let labels = rows
             .iter()
             .map(|it| textwrap::core::display_width(&it.label));
@@ -230,8 +161,10 @@ impl<'a> Tried<'a> {
             verdict,
             amount,
             changes,
+            table,
             ..
         } = self.trial;
+        let row = |it: &MeasuredChange| json!({ "label": it.label, "before": it.shown[0], "after": it.shown[1] });
         json!({
             "settings": fix.settings(),
             "targets": fix.targets(),
@@ -242,40 +175,16 @@ impl<'a> Tried<'a> {
             "verdict": <&str>::from(verdict),
             "amount": amount,
             "changes": changes,
+            "table": table.iter().map(row).collect::<Vec<_>>(),
             "text": self.paragraph(),
         })
     }
 }
 
-/// `lowers failed records from 80 to 0`.
-fn describe(effect: &MeasuredChange) -> String {
-    let noun = effect
-        .measure
-        .map_or_else(|| format!("the {}", effect.label), Measure::noun);
-    let verb = if effect.amounts[0] < effect.amounts[1] {
-        "raises"
-    } else {
-        "lowers"
-    };
-    let owner = effect.subject.as_ref().map(|it| format!(" of `{it}`"));
-    let [before, after] = &effect.shown;
-    format!(
-        "{verb} {noun}{} from {before} to {after}",
-        owner.unwrap_or_default()
-    )
-}
-
-/// What a trial's replay changes most, as a predicate: its first loss if it is harmful without any
-/// benefit, and else its first gain.
-pub(super) fn main_effect(trial: &Trial) -> Option<String> {
-    let is_loss = trial.verdict == FixVerdict::Harmful && !trial.has_effect;
-    let measured = trial
-        .effects
-        .iter()
-        .filter(|it| it.amounts.iter().all(Option::is_some));
-    measured
-        .min_by_key(|it| it.is_worse != is_loss)
-        .map(describe)
+/// The table of a trial in one line, such as `failed 80 → 0; late 5 → 90`.
+pub(super) fn inline(trial: &Trial) -> Option<String> {
+    let rows: Vec<_> = trial.table.iter().map(|it| it.text("→")).collect();
+    (!rows.is_empty()).then(|| rows.join("; "))
 }
 
 fn set_argument(set: &str) -> String {
@@ -375,40 +284,4 @@ impl CommandLine {
         let kept = self.overrides.iter().map(String::as_str).filter(is_kept);
         self.with_overrides(kept.chain(changes.iter().copied()))
     }
-}
-
-/// Says that there is no fix, and what was tried.
-pub(super) fn failures(trials: &[Trial]) -> String {
-    let mut sentences = Vec::new();
-    for trial in trials.iter().take(FAILURES_MAX) {
-        let effect = || main_effect(trial).unwrap_or_default();
-        let result = match (trial.verdict, &trial.broken) {
-            (FixVerdict::Postpones, _) => "only postpones the harm".to_owned(),
-            (FixVerdict::Harmful, _) if !trial.has_effect => effect(),
-            (FixVerdict::Harmful, Some(name)) => {
-                format!(
-                    "reduces the harm, but fails the expectation \"{}\"",
-                    escaped(name)
-                )
-            }
-            (FixVerdict::Harmful, None) => "does worse harm to records".to_owned(),
-            (FixVerdict::Insufficient, _) => format!("only {}", effect()),
-            _ => "has no effect".to_owned(),
-        };
-        push_new(
-            &mut sentences,
-            format!("{} {result}", escaped(&trial.fix.title())),
-        );
-    }
-
-    let verdict = match trials.first() {
-        None => return "No setting is known to help.".to_owned(),
-        Some(best) if best.verdict == FixVerdict::Harmful && best.has_effect => "is safe",
-        Some(best) if best.verdict == FixVerdict::Insufficient => "is enough",
-        Some(_) => "helps",
-    };
-    format!(
-        "No change that was tried {verdict}: {}.",
-        harms::joined(&sentences)
-    )
 }

@@ -4,26 +4,18 @@ use std::cmp::Reverse;
 
 use crate::compact::{Sort, push_new};
 use crate::insight::comparison::Measure;
-use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom};
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
-use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
-use crate::sim::time::SimSpan;
 use crate::text::number::{self, plural};
 use crate::text::strings::{append, escaped, listed};
 
 /// The most harms, and the most victims of one, that a headline names.
 const NAMED_MAX: usize = 3;
-/// A shorter period would be printed with two equal times.
-const INSTANT: SimSpan = SimSpan::from_millis(100);
-/// Harm that has stopped for less than 1/N of its own duration may only have paused.
-const PAUSE_PARTS: u64 = 10;
-/// Warnings and stalls are observed this often.
-const CHECK_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 /// The name of a symptom in JSON.
 pub(super) fn name(symptom: Symptom) -> &'static str {
@@ -141,6 +133,10 @@ fn predicate(harm: &ProblemHarm, summary: &RunSummary) -> Option<String> {
         Symptom::Warning(WarningKind::SkewedPartitions) => {
             format!("had {value} the mean load on one partition")
         }
+        Symptom::Warning(WarningKind::SplitKeys | WarningKind::MixedHashing) => {
+            let keys = Some(summary.count(Measure::SplitKeys)).filter(|&it| it > 0)?;
+            format!("had {} split over several partitions", count(keys, "key"))
+        }
         Symptom::Ending(_) | Symptom::Warning(_) | Symptom::Expectations => return None,
     })
 }
@@ -179,8 +175,8 @@ pub(super) fn joined(items: &[String]) -> String {
     listed(&items.iter().map(String::as_str).collect::<Vec<_>>(), "and")
 }
 
-/// Sentences on whom a problem harmed, how, and when. It is empty if the message of a
-/// warning or hazard describes the problem. Delays beside worse harm are left to the summary,
+/// Sentences on whom a problem harmed, and how. It is empty if the message of a warning or
+/// hazard describes the problem. Delays beside worse harm are left to the summary,
 /// unless they have further victims.
 pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummary) -> String {
     let lead = problem.lead();
@@ -211,67 +207,12 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
         }
     }
 
-    let mut period = period(problem, &is_stated, session);
     let mut text = String::new();
     for (subject, predicates) in sentences.into_iter().take(2) {
-        let when = period.take().unwrap_or_default();
         append(
             &mut text,
-            format_args!("{subject} {}{when}. ", joined(&predicates)),
+            format_args!("{subject} {}. ", joined(&predicates)),
         );
     }
     text.trim_end().to_owned()
-}
-
-/// When a problem's main victims had its stated harms, as the end of a sentence.
-fn period(
-    problem: &Problem,
-    is_stated: &dyn Fn(&&ProblemHarm) -> bool,
-    session: &Session,
-) -> Option<String> {
-    let now = session.now();
-    let lead = problem.lead();
-    let has_command = lead.main().cause.command().is_some();
-    let mut starts = Vec::new();
-    let mut ends = Vec::new();
-    let harms = problem.harms.iter().filter(is_stated);
-    for harm in harms.filter(|it| it.shares_victim(lead.main())) {
-        // A hazard is about the end.
-        if matches!(harm.symptom, Symptom::Ending(_)) {
-            ends.push(Some(now));
-            continue;
-        }
-
-        for part in harm.parts.iter().filter(|it| !it.is_minor()) {
-            let SymptomPart { first, last, .. } = *part;
-
-            // A warning about consumers is raised only after they have stalled for a while, and a
-            // fault also harms the records that were sent just before it.
-            starts.push(match part.cause.command() {
-                Some((at, _)) if lead.symptom.measure() == Some(Measure::PeakLag) => at.min(first),
-                Some((at, _)) => at.max(first),
-                // The application's usual waits are no part of a fault's period.
-                None if has_command && part.cause.has(Mechanism::Synchronous) => continue,
-                None => first,
-            });
-            // A stall that no sample has explained has no known times.
-            ends.push((first < now).then_some(last));
-        }
-    }
-
-    let start = starts.into_iter().min().filter(|&at| at < now)?;
-    let end = ends
-        .into_iter()
-        .try_fold(start, |latest, end| Some(latest.max(end?)));
-    let from = start.as_seconds();
-    Some(match end {
-        Some(end) if end.since(start) < INSTANT => format!(" at {from:.1} s"),
-        Some(end) if now.since(end) <= CHECK_INTERVAL => {
-            format!(", from {from:.1} s until the end")
-        }
-        Some(end) if end.since(start) < now.since(end).times(PAUSE_PARTS) => {
-            format!(" between {from:.1} s and {:.1} s", end.as_seconds())
-        }
-        _ => format!(", starting at {from:.1} s"),
-    })
 }

@@ -13,12 +13,12 @@ use super::problems::Description;
 use super::seeds::Seeds;
 use super::served::RealClients;
 use super::summary::SummaryTable;
+use super::timeline::Timeline;
 use super::warnings::Warned;
 use crate::experiment::replay::findings::Findings;
 use crate::insight::measurement::delay::ServiceLatency;
 use crate::insight::verdict::caveat::Caveat;
 use crate::session::assumptions::Assumptions;
-use crate::sim::time::SimTime;
 
 use crate::insight::verdict::expect::judge::Outcome;
 
@@ -75,6 +75,7 @@ pub struct Report {
     pub series: Vec<SeriesRow>,
 
     pub(super) summary: SummaryTable,
+    pub(super) timeline: Timeline,
     /// In the order in which the harm began.
     pub(super) diagnosis: Vec<Diagnosis>,
     /// Those with late records first.
@@ -113,9 +114,9 @@ pub struct Report {
     pub(super) is_strict: bool,
     #[serde(skip)]
     pub(super) command_line: CommandLine,
-    /// The end of the run.
+    /// The failed records that are in the log, outside transactions.
     #[serde(skip)]
-    pub(super) now: SimTime,
+    pub(super) failed_but_written: u64,
 }
 
 /// The keys of one topic.

@@ -15,6 +15,7 @@ use crate::insight::observation::events::message::count;
 use crate::session::Session;
 use crate::session::faults::{self, Fault, Remainder};
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::clock::Clock;
 use crate::text::strings::escaped;
 
 /// Harms are dated to the second.
@@ -37,7 +38,8 @@ pub(super) fn unfinished_roll(waiting: usize) -> Option<String> {
 fn forecast(outlook: &Outlook, session: &Session) -> Vec<String> {
     let continuation = outlook.continuation.as_ref();
     let Some(continuation) = continuation.filter(|_| !outlook.faults.is_empty()) else {
-        let untested = in_force(&outlook.faults).map(|it| format!("{it}, with an untested effect"));
+        let untested = in_force(&outlook.faults, session.clock())
+            .map(|it| format!("{it}, with an untested effect"));
         return untested.into_iter().collect();
     };
 
@@ -45,9 +47,9 @@ fn forecast(outlook: &Outlook, session: &Session) -> Vec<String> {
     let Some(worst) = harms.clone().min_by_key(|it| it.symptom.class()) else {
         let mut latent = outlook.faults.clone();
         latent.retain(|it| it.remainder == Remainder::FailsConnections);
-        let text = in_force(&latent).map(|it| {
-            let until = continuation.until.as_seconds();
-            format!("{it}. Open connections last until {until:.0} s at least, but a new one fails")
+        let text = in_force(&latent, session.clock()).map(|it| {
+            let until = session.clock().at(continuation.until);
+            format!("{it}. Open connections last until {until} at least, but a new one fails")
         });
         return text.into_iter().collect();
     };
@@ -64,7 +66,9 @@ fn forecast(outlook: &Outlook, session: &Session) -> Vec<String> {
         .into_iter()
         .cloned()
         .collect();
-    let mut sentences = Vec::from_iter(in_force(&causes).or_else(|| in_force(&outlook.faults)));
+    let mut sentences = Vec::from_iter(
+        in_force(&causes, session.clock()).or_else(|| in_force(&outlook.faults, session.clock())),
+    );
     sentences.push(format!("If the run continues, {}", clauses.join(", and ")));
     sentences.extend(mechanism(worst));
     sentences.push(format!(
@@ -74,11 +78,11 @@ fn forecast(outlook: &Outlook, session: &Session) -> Vec<String> {
     sentences
 }
 
-fn in_force(faults: &[Fault]) -> Option<String> {
-    let first = sentence_case(&command(faults.first()?));
+fn in_force(faults: &[Fault], clock: Clock) -> Option<String> {
+    let first = sentence_case(&command(faults.first()?, clock));
     Some(match faults {
         [_] => format!("{first} is still in force"),
-        [_, second] => format!("{first} and {} are still in force", command(second)),
+        [_, second] => format!("{first} and {} are still in force", command(second, clock)),
         _ => format!(
             "{first} and {} more commands are still in force",
             faults.len() - 1
@@ -101,7 +105,7 @@ fn clause(harm: &ProblemHarm, start: SimTime, session: &Session) -> String {
 
     let victim = harm.main().victims.first().unwrap_or(&Subject::Run);
     let victim = escaped(&victim.label(session.simulation().config()));
-    format!("{victim} has {noun} from {:.0} s", start.as_seconds())
+    format!("{victim} has {noun} from {}", session.clock().at(start))
 }
 
 /// The last link of the chain before its command.

@@ -1,43 +1,58 @@
 //! The problems of a report: their headlines, and access to their replays and trials.
 
 use super::fixes::Tried;
-use super::replays::Replays;
+use super::replays::{Replays, sentence_case};
+use super::timeline::Row;
+use super::timeline::story::Story;
 use super::{Report, harms};
 use crate::experiment::replay::causes::Causes;
-use crate::experiment::replay::findings::Findings;
+use crate::experiment::replay::findings::{Findings, PROBLEMS_MAX};
 use crate::experiment::replay::fixes::{FixVerdict, Trial};
 use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::run_summary::RunSummary;
 use crate::session::Session;
+use crate::text::strings::escaped;
 
 /// What only the run could say about a problem.
 #[derive(Clone, Debug)]
 pub(super) struct Description {
-    headline: String,
+    /// Whom it harmed and how, escaped. It is empty if only the message of a warning says that.
+    pub(super) headline: String,
+    /// Its causes and steps, in time order.
+    pub(super) rows: Vec<Row>,
+    /// Whether the answer tells it. Others are beside the point of a lesson, or too many.
+    pub(super) is_told: bool,
     pub(super) is_side_effect: bool,
 }
 
 impl Description {
     /// One for each problem.
     pub(super) fn all(findings: &Findings, session: &Session, summary: &RunSummary) -> Vec<Self> {
-        let problems = findings.problems.iter().enumerate();
-        let all = problems.map(|(index, it)| Self {
-            headline: harms::headline(&it.problem, session, summary),
-            is_side_effect: is_side_effect(it, index == 0, session),
-        });
-        all.collect()
+        let mut all: Vec<Self> = Vec::new();
+        for (index, tested) in findings.problems.iter().enumerate() {
+            let is_side_effect = is_side_effect(tested, index == 0, session);
+            let rank = all.iter().filter(|it| it.is_told).count();
+            let links = tested.explained.cause.links();
+            let headline = match tested.lead().symptom {
+                Symptom::Ending(_) => links
+                    .first()
+                    .map(|it| escaped(&sentence_case(&it.text)) + "."),
+                _ => Some(harms::headline(&tested.problem, session, summary)),
+            };
+            // A failed expectation without a cause of its own is already in the result.
+            let is_explained = !links.is_empty()
+                || tested.lead().symptom != Symptom::Expectations
+                || findings.problems.len() == 1;
+            all.push(Self {
+                headline: headline.unwrap_or_default(),
+                rows: Story::of(tested, findings, session).rows(rank == 0),
+                is_told: is_explained && !is_side_effect && rank < PROBLEMS_MAX,
+                is_side_effect,
+            });
+        }
+        all
     }
-}
-
-/// A problem with its description.
-#[derive(Clone, Copy)]
-pub(super) struct Described<'a> {
-    pub(super) tested: &'a TestedProblem,
-    /// Whom it harmed and how, escaped. It is empty if a warning or hazard says that.
-    pub(super) headline: &'a str,
-    /// Whether it is beside the point of a lesson or a check.
-    pub(super) is_side_effect: bool,
 }
 
 /// A lesson is not about a risk, or about a delay beside its main problem, unless it measures the
@@ -66,13 +81,8 @@ fn is_side_effect(problem: &TestedProblem, is_main: bool, session: &Session) -> 
 
 impl Report {
     /// The most harmful first.
-    pub(super) fn problems(&self) -> impl Iterator<Item = Described<'_>> {
-        let all = self.findings.problems.iter().zip(&self.descriptions);
-        all.map(|(tested, description)| Described {
-            tested,
-            headline: &description.headline,
-            is_side_effect: description.is_side_effect,
-        })
+    pub(super) fn problems(&self) -> impl Iterator<Item = (&TestedProblem, &Description)> {
+        self.findings.problems.iter().zip(&self.descriptions)
     }
 
     /// Why something is untested.
@@ -92,6 +102,8 @@ impl Report {
                 .map_or(0, |it| it.finding.amount),
             causes,
             faults: &self.findings.faults,
+            response: &self.findings.response,
+            clock: self.timeline.clock,
             obstacle: self.obstacle(),
         }
     }

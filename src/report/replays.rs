@@ -5,15 +5,19 @@ use serde_json::{Value, json};
 use super::harms;
 use super::model::rounded;
 use crate::compact::Sort;
+use crate::experiment::replay::actions::Response;
 use crate::experiment::replay::causes::{Causes, Conclusion, Tested};
 use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Role, Symptom};
 use crate::session::faults::Fault;
+use crate::text::clock::Clock;
 use crate::text::number;
 use crate::text::strings::{capitalized, escaped, listed};
 
 /// The most commands that one sentence names.
 const NAMED_MAX: usize = 4;
+/// A difference of less than 1/N is no clear effect.
+const PARTS: u64 = 10;
 
 /// The causes of a symptom, with what is needed to describe them.
 #[derive(Clone, Copy)]
@@ -23,21 +27,21 @@ pub(super) struct Replays<'a> {
     pub(super) total: u64,
     pub(super) causes: &'a Causes,
     pub(super) faults: &'a [Fault],
+    /// The timeline says what its actions did.
+    pub(super) response: &'a Response,
+    pub(super) clock: Clock,
     /// Why something is untested.
     pub(super) obstacle: &'static str,
 }
 
-/// `` `broker kill 1` at 10 s ``.
-pub(super) fn command(fault: &Fault) -> String {
+/// `` `broker kill 1` at 10.0 s ``.
+pub(super) fn command(fault: &Fault, clock: Clock) -> String {
     let when = match fault.times() {
         1 => "at".to_owned(),
         times => format!("{times} times from"),
     };
-    format!(
-        "{} {when} {} s",
-        escaped(&fault.name(|it| format!("`{it}`"))),
-        rounded(fault.at.as_seconds())
-    )
+    let name = escaped(&fault.name(|it| format!("`{it}`")));
+    format!("{name} {when} {}", clock.at(fault.at))
 }
 
 /// Capitalizes a plain first word. Settings, metrics, partitions and calls keep their case.
@@ -62,7 +66,7 @@ impl Replays<'_> {
     fn commands(self, faults: impl IntoIterator<Item = usize>, last: &str) -> String {
         let mut named: Vec<_> = faults
             .into_iter()
-            .map(|it| command(&self.faults[it]))
+            .map(|it| command(&self.faults[it], self.clock))
             .collect();
         if named.len() > NAMED_MAX {
             let more = named.len() - NAMED_MAX + 1;
@@ -72,7 +76,7 @@ impl Replays<'_> {
     }
 
     fn without(self, (fault, amount): Tested) -> String {
-        let command = command(&self.faults[fault]);
+        let command = command(&self.faults[fault], self.clock);
         if let Some(wait) = self.causes.wait_of(fault) {
             let wait = number::span(wait);
             return format!("Without {command}, the wait of {wait} does not occur.");
@@ -173,18 +177,26 @@ impl Replays<'_> {
         let effects = causes.effects.iter().filter(|(fault, _)| is_new(fault));
         sentences.extend(effects.map(|&effect| self.without(effect)));
         for &(fault, amount) in causes.alone.iter().filter(|(fault, _)| is_new(fault)) {
-            let command = command(&self.faults[fault]);
+            let command = command(&self.faults[fault], self.clock);
             let clause = self.clause(amount);
             sentences.push(format!("With only {command}, {clause}."));
         }
-        let mut others = [faults(&causes.others), causes.cleared.clone()].concat();
+        // A fault without which there is far more of the symptom has a clear effect too.
+        let unclear = causes
+            .others
+            .iter()
+            .filter(|it| it.1 <= self.total + self.total / PARTS);
+        let mut others: Vec<_> = unclear
+            .map(|it| it.0)
+            .chain(causes.cleared.clone())
+            .collect();
         others.retain(|fault| !faults(&causes.alone).contains(fault));
         let untested = format!("Untested ({})", self.obstacle);
         for (label, mut named) in [
             ("No clear effect", others),
             (&untested, causes.untested.clone()),
         ] {
-            named.retain(is_new);
+            named.retain(|it| is_new(it) && !self.response.has(&self.faults[*it].commands[0]));
             named.stable_sort_by_key(|&fault| fault);
             if !named.is_empty() {
                 sentences.push(format!("{label}: {}.", self.commands(named, "and")));

@@ -1,6 +1,6 @@
 //! The `Result` of a report's opening: what happened to the records, and to the expectations.
 
-use super::{Report, harms, latency};
+use super::{Report, harms, latency, timeline};
 use crate::experiment::replay::findings::Findings;
 use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::comparison::Measure;
@@ -10,6 +10,7 @@ use crate::insight::observation::events::message::count;
 use crate::insight::observation::monitor::and_more;
 use crate::insight::verdict::caveat::{Caveat, CaveatKind};
 use crate::insight::verdict::expect::judge::Outcome;
+use crate::text::clock::Clock;
 use crate::text::number::{self, plural};
 use crate::text::strings::{capitalized, escaped};
 
@@ -25,6 +26,7 @@ pub(super) fn text(report: &Report, headline: &str, main: Option<&TestedProblem>
     sentences.extend(unmet(report).or_else(|| held(report)));
     sentences.extend(headline.strip_suffix('.').map(str::to_owned));
     sentences.extend(error.map(|(name, _)| format!("The main error was {name}")));
+    sentences.extend(aftermath(report));
     match report
         .caveats
         .iter()
@@ -86,6 +88,7 @@ pub(super) fn with_counts(report: &Report, has_circumstances: bool) -> String {
     sentences.splice(..0, of_check(report));
 
     sentences.extend(circumstances(report).filter(|_| has_circumstances));
+    sentences.extend(aftermath(report));
     sentences.extend(latency::sentences(&report.services));
     let leads = report.findings.problems.iter().map(TestedProblem::lead);
     let hazards = leads.filter(|it| matches!(it.symptom, Symptom::Ending(_)));
@@ -93,6 +96,23 @@ pub(super) fn with_counts(report: &Report, has_circumstances: bool) -> String {
     sentences.extend(first_caveat(report, Caveat::is_about_verdict));
     sentences.extend(conclusions(report));
     sentences.join(". ") + "."
+}
+
+/// The sentences on failed records that are in the log, and on what the actions saved.
+fn aftermath(report: &Report) -> impl Iterator<Item = String> {
+    let written = report.failed_but_written;
+    let written = (written > 0).then(|| {
+        let verb = plural(
+            written,
+            "is in the log, so resending duplicates it",
+            "are in the log, so resending duplicates them",
+        );
+        format!("{} {verb}", count(written, "failed record"))
+    });
+    // A lesson draws its own conclusion.
+    let is_told = report.lesson.conclusion.is_none() && !report.timeline.rows.is_empty();
+    let response = timeline::without_response(&report.findings.response).filter(|_| is_told);
+    written.into_iter().chain(response)
 }
 
 /// The sentences on what `--strict` and `--seeds` add to the verdict.
@@ -130,7 +150,13 @@ fn conclusions(report: &Report) -> Vec<String> {
     sentences.extend_from_slice(&report.outlook);
     sentences.extend(untested(report));
     if !is_troubled && harm_counts(report).is_empty() && is_conclusive(report) {
-        sentences.push("No change is needed".to_owned());
+        // A crash or a restart can miss too few records for a problem.
+        let unsent = report.summary.count(Measure::NeverSent);
+        sentences
+            .extend((unsent > 0).then(|| capitalized(&harms::clause(Symptom::Unsent, unsent))));
+        if report.timeline.rows.is_empty() {
+            sentences.push("No change is needed".to_owned());
+        }
     }
     sentences
 }
@@ -226,10 +252,11 @@ fn first_caveat(report: &Report, is_wanted: fn(&Caveat) -> bool) -> Option<Strin
 /// When a buffer filled, the error of the worst problem, and how far consumers fell behind.
 fn circumstances(report: &Report) -> impl Iterator<Item = String> {
     let findings = &report.findings;
+    let clock = report.timeline.clock;
     let full = findings
         .buffer_full
         .filter(|_| !findings.problems.is_empty())
-        .map(|it| format!("A producer's buffer was first full at {it:.1} s"));
+        .map(|it| format!("A producer's buffer was first full at {}", clock.show(it)));
     let peak_lag = report.summary.count(Measure::PeakLag);
     let is_lagging = peak_lag > 0
         && findings
@@ -237,18 +264,20 @@ fn circumstances(report: &Report) -> impl Iterator<Item = String> {
             .iter()
             .any(|it| it.finding.symptom.measure() == Some(Measure::PeakLag));
     let lag = is_lagging.then(|| format!("Consumer lag peaked at {}", count(peak_lag, "record")));
-    full.into_iter().chain(main_error(findings)).chain(lag)
+    full.into_iter()
+        .chain(main_error(findings, clock))
+        .chain(lag)
 }
 
-fn main_error(findings: &Findings) -> Option<String> {
+fn main_error(findings: &Findings, clock: Clock) -> Option<String> {
     let mut harms = findings.problems.iter().flat_map(|it| &it.problem.harms);
     let mut others = findings.symptoms.iter().map(|it| &it.finding);
     let (name, first) = harms
         .find_map(|it| findings.error_of(it.symptom, &it.whole()))
         .or_else(|| others.find_map(|it| findings.error_of(it.symptom, it.main())))?;
     Some(format!(
-        "The main error was {name}, from {:.1} s",
-        first.as_seconds()
+        "The main error was {name}, from {}",
+        clock.at(first)
     ))
 }
 

@@ -24,6 +24,7 @@ use crate::rehearsal::debrief::{Debrief, SummaryRows};
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
+use crate::text::clock::Clock;
 use crate::text::number;
 use crate::text::strings::{capitalized, escaped};
 use sparkline::Sparkline;
@@ -68,6 +69,7 @@ pub(crate) struct SummaryTable {
     end: SimTime,
     faults: Vec<SimTime>,
     is_live: bool,
+    clock: Clock,
 }
 
 /// What the rows are made from.
@@ -77,6 +79,7 @@ struct Source<'a> {
     insight: &'a Insight,
     summary: &'a RunSummary,
     ending: &'a Ending,
+    clock: Clock,
 }
 
 impl SummaryTable {
@@ -86,6 +89,7 @@ impl SummaryTable {
             insight: session.insight(),
             summary,
             ending: &summary.triage.amounts.ending,
+            clock: session.clock(),
         };
         let kinds = RowKind::VARIANTS
             .iter()
@@ -95,6 +99,7 @@ impl SummaryTable {
             end: session.now(),
             faults: session.applied_faults().iter().map(|it| it.at).collect(),
             is_live: session.is_live(),
+            clock: session.clock(),
         }
     }
 
@@ -272,9 +277,15 @@ impl Source<'_> {
                         | WarningKind::SplitKeys
                         | WarningKind::SkewedPartitions
                         | WarningKind::OffsetsSkipped
+                        | WarningKind::ReadersWaitForTransaction
                 )
             {
-                row.add(warning.definition().summary);
+                let mut active = self.insight.warnings().active();
+                if active.any(|it| it.kind == warning) {
+                    row.add(warning.definition().summary);
+                } else {
+                    row.add(format!("had the warning `{}`", warning.name()));
+                }
             }
         }
         row

@@ -16,6 +16,7 @@ use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::observation::ledger::DuplicateCause;
 use crate::insight::verdict::expect::judge;
 use crate::os::output::Destination;
+use crate::text::clock::Clock;
 use crate::text::number::{self, plural};
 use crate::text::strings::{append, escaped, titled};
 use crate::text::wrap::wrapped_command;
@@ -118,7 +119,7 @@ fn one(text: &mut String, report: &Report, presentation: Presentation) {
     let answer = Answer::of(report);
     heading(text, report);
     text.extend(["\n", &report.summary.text(style), "\n"]);
-    answer.write(text, verbosity);
+    answer.write(text, presentation);
     if let Some(focus) = &report.focus {
         line(text, "  ", &focus.text());
     }
@@ -169,6 +170,7 @@ fn sections(text: &mut String, report: &Report, shown: Option<&Trial>) {
 
 /// Lists the partitions and offsets of traced keys, for topics that have any.
 fn keys(text: &mut String, report: &Report) {
+    let clock = report.timeline.clock;
     for (topic, keys) in report
         .keys
         .iter()
@@ -182,26 +184,26 @@ fn keys(text: &mut String, report: &Report) {
             line(text, "  ", key);
             for (partition, span) in partitions {
                 let words = format!(
-                    "{partition}: {} records, offsets {} to {}, from {:.3} s to {:.3} s",
+                    "{partition}: {} records, offsets {} to {}, from {} to {}",
                     number::count(span.records),
                     span.first_offset,
                     span.last_offset,
-                    span.first_seconds,
-                    span.last_seconds,
+                    clock.precise(span.first_seconds),
+                    clock.precise(span.last_seconds),
                 );
                 line(text, "    ", &words);
             }
             let stories = keys.stories.get(key).into_iter().flatten();
             let troubled = stories.filter(|story| story.troubled);
             for story in troubled.take(STORIES_MAX) {
-                record_story(text, story);
+                record_story(text, story, clock);
             }
         }
     }
 }
 
 /// Writes the trace of one record that had a problem.
-fn record_story(text: &mut String, story: &RecordStory) {
+fn record_story(text: &mut String, story: &RecordStory, clock: Clock) {
     let head = format!(
         "record {}, from {} to {}: {}",
         story.number,
@@ -213,7 +215,7 @@ fn record_story(text: &mut String, story: &RecordStory) {
     for step in &story.steps {
         line(
             text,
-            &format!("    {:>9.3} s  ", step.seconds),
+            &format!("    {:>11}  ", clock.precise(step.seconds)),
             &escaped(&step.text),
         );
     }
@@ -288,29 +290,30 @@ fn happenings(text: &mut String, report: &Report) {
     }
     text.push_str("\nEvents\n");
     let count = report.happenings.len();
+    let clock = report.timeline.clock;
     let half = HAPPENINGS_MAX / 2;
     for (place, happening) in report.happenings.iter().enumerate() {
         if HAPPENINGS_MAX < count && place == half {
             let _written = writeln!(text, "               … {} more", count - HAPPENINGS_MAX);
         }
         if count <= HAPPENINGS_MAX || place < half || count - half <= place {
-            let head = format!("  {:>9.3} s  ", happening.seconds);
+            let head = format!("  {:>11}  ", clock.precise(happening.seconds));
             line(
                 text,
                 &head,
-                &(escaped(&happening.text) + &repetition(happening)),
+                &(escaped(&happening.text) + &repetition(happening, clock)),
             );
         }
     }
 }
 
-fn repetition(happening: &Happening) -> String {
+fn repetition(happening: &Happening, clock: Clock) -> String {
     match happening.count {
         1 => String::new(),
         count => format!(
-            " ({} times until {:.3} s)",
+            " ({} times until {})",
             number::count(count),
-            happening.last_seconds
+            clock.precise(happening.last_seconds)
         ),
     }
 }

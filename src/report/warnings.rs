@@ -17,6 +17,7 @@ use crate::insight::diagnosis::triage::{Role, Symptom};
 use crate::insight::diagnosis::warning::{Standing, Total, Warning, WarningKind};
 use crate::insight::observation::events::message::count;
 use crate::session::Session;
+use crate::text::clock::Clock;
 use crate::text::strings::escaped;
 
 /// One warning raised during the run.
@@ -116,7 +117,7 @@ impl Warned {
             total_seconds: rounded(history.held.as_seconds()),
             fix: fix(warning, session, findings).unwrap_or_default(),
             cause: match fault {
-                Some(fault) => Some(command(&findings.faults[fault])),
+                Some(fault) => Some(command(&findings.faults[fault], session.clock())),
                 None => explained
                     .and_then(Explained::root)
                     .map(|it| escaped(&it.text)),
@@ -188,7 +189,7 @@ pub(super) fn write(text: &mut String, report: &Report, shown: Option<&Trial>) {
         let indent = if has_causes { "    " } else { "  " };
         for &index in group {
             let warning = &warnings[index];
-            write_one(text, indent, warning);
+            write_one(text, indent, warning, report.timeline.clock);
             let indent = format!("{indent}  ");
             if let (Some(service), more @ 1..) =
                 (&warning.service, instances(index).skip(1).count())
@@ -220,16 +221,16 @@ pub(super) fn write(text: &mut String, report: &Report, shown: Option<&Trial>) {
     }
 }
 
-fn write_one(text: &mut String, indent: &str, warning: &Warned) {
+fn write_one(text: &mut String, indent: &str, warning: &Warned, clock: Clock) {
     let name = &warning.name;
-    let first = warning.first_seconds;
-    let last = warning.last_seconds;
+    let first = clock.show(warning.first_seconds);
+    let last = clock.show(warning.last_seconds);
     let heading = match warning.times_raised {
         times @ 2.. => format!(
-            "{name}, {times} times, for {:.1} s in total, from {first:.1} s to {last:.1} s",
+            "{name}, {times} times, for {:.1} s in total, from {first} to {last}",
             warning.total_seconds
         ),
-        _ => format!("{name}, from {first:.1} s to {last:.1} s"),
+        _ => format!("{name}, from {first} to {last}"),
     };
     line(text, indent, &heading);
     let periods = if warning.is_last_text_best {
@@ -243,8 +244,12 @@ fn write_one(text: &mut String, indent: &str, warning: &Warned) {
         .rev()
         .max_by(|a, b| length(a).total_cmp(&length(b)))
     {
-        Some(longest) => format!("at {:.1} s: {}", longest.first_seconds, longest.first_text),
-        None => format!("at {last:.1} s: {}", warning.text),
+        Some(longest) => format!(
+            "at {}: {}",
+            clock.show(longest.first_seconds),
+            longest.first_text
+        ),
+        None => format!("at {last}: {}", warning.text),
     };
     line(text, &format!("{indent}  "), &escaped(&message));
 }

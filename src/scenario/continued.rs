@@ -138,9 +138,20 @@ impl Timeline {
                 names.set_partitions(*topic, *partitions);
             }
         }
-        let original = timeline
-            .filter(|(at, _)| *at <= end)
-            .map(|(at, command)| entry(*at, &render_operation(command, &names)));
+        let written = timeline.zip(scenario.document.timeline_entries());
+        let original = written
+            .filter(|it| it.1.at <= end)
+            .map(|((at, command), written)| {
+                let labels = [
+                    ("note", written.note.as_deref()),
+                    ("role", written.role.map(<&str>::from)),
+                ];
+                let mut text = entry(*at, &render_operation(command, &names));
+                for (key, value) in labels {
+                    text.extend(value.map(|it| format!("{key} = {}\n", quoted(it))));
+                }
+                text
+            });
         Self {
             original: original.collect(),
             typed: typed.iter().map(|it| entry(it.at, &it.line)).collect(),

@@ -14,7 +14,7 @@ use super::sources::Sources;
 use super::tree::{Node, Table, Value};
 use crate::command::units::duration;
 use crate::command::{Names, parse_operation, render_operation};
-use crate::compact::{SortedMap, push_new};
+use crate::compact::{Sort, SortedMap, push_new};
 use crate::secrets::masked;
 use crate::sim::config::Config;
 use crate::sim::time::SimTime;
@@ -111,6 +111,7 @@ impl Document {
                 &mut Diagnostics::default(),
             );
         }
+        super::time_of_day::resolve(&mut self.0, &mut Diagnostics::default());
         self
     }
 
@@ -265,20 +266,54 @@ impl Document {
 
     /// The times and commands of `[[timeline]]`, in file order.
     pub(crate) fn timeline(&self) -> Vec<(SimTime, String)> {
-        let entries = self
-            .0
-            .get("timeline")
-            .and_then(Node::as_array)
-            .unwrap_or_default();
-        let command = |entry: &Node| {
-            let entry = entry.as_table()?;
-            Some((
-                time(entry.get("at"))?,
-                entry.get("do")?.as_text()?.to_owned(),
-            ))
-        };
-        entries.iter().filter_map(command).collect()
+        self.entries().map(|it| (it.at, it.line)).collect()
     }
+
+    /// The tables of `[[timeline]]` in time order, as the configuration has their commands.
+    pub(crate) fn timeline_entries(&self) -> Vec<TimelineEntry> {
+        let mut entries: Vec<_> = self.entries().collect();
+        entries.stable_sort_by_key(|it| it.at);
+        entries
+    }
+
+    fn entries(&self) -> impl Iterator<Item = TimelineEntry> {
+        let tables = self.0.get("timeline").and_then(Node::as_array);
+        (1..)
+            .zip(tables.unwrap_or_default())
+            .filter_map(|(number, node)| {
+                let table = node.as_table()?;
+                let text = |key| table.get(key)?.as_text();
+                let routine = table.get("routine").map(|it| &it.value);
+                Some(TimelineEntry {
+                    number,
+                    at: time(table.get("at"))?,
+                    line: text("do")?.to_owned(),
+                    note: text("note").map(str::to_owned),
+                    role: text("role").and_then(|it| it.parse().ok()),
+                    is_routine: matches!(routine, Some(Value::Boolean(true))),
+                })
+            })
+    }
+}
+
+/// A `[[timeline]]` table.
+#[derive(Clone, Debug)]
+pub(crate) struct TimelineEntry {
+    /// Its place in the file, from 1.
+    pub(crate) number: usize,
+    pub(crate) at: SimTime,
+    pub(crate) line: String,
+    pub(crate) note: Option<String>,
+    pub(crate) role: Option<Role>,
+    pub(crate) is_routine: bool,
+}
+
+/// What a timeline entry is to the incident.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub(crate) enum Role {
+    Action,
+    Cause,
 }
 
 /// A change to a producer's start or script in words; `None` for any other path, or no change.

@@ -38,6 +38,15 @@ pub(super) fn moved<'a>(
             }
         }
     }
+    // Producers that hash differently split their keys from the start.
+    let is_mixed = |&topic: &TopicIndex| {
+        let keyed = placers(config, topic).filter(|it| it.is_keyed(config.partitions_of(topic)));
+        let mut methods = keyed.map(|it| it.placing.method(it.first_key()));
+        methods
+            .next()
+            .is_some_and(|first| methods.any(|it| it != first))
+    };
+    grown.extend(topics.iter().copied().filter(is_mixed));
     if grown.is_empty() && repartitioned.is_empty() || keyed_records(config) > WATCHED_RECORDS_MAX {
         return Vec::new();
     }

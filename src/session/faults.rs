@@ -1,13 +1,11 @@
 //! Identifies a run's faults, the harmful commands that a root-cause replay can leave out.
 
 pub(crate) mod changes;
+pub(crate) mod given;
 mod pairing;
 pub(crate) mod triggers;
 
-use std::sync::Arc;
-
-use crate::command::render_operation;
-use crate::compact::{Sort, SortedMap, push_new};
+use crate::compact::{SortedMap, push_new};
 use crate::insight::diagnosis::triage::ProblemHarm;
 use crate::insight::observation::events::action;
 use crate::rehearsal::log::Scheduled;
@@ -17,10 +15,10 @@ use crate::secrets::masked;
 use crate::session::Session;
 use crate::sim::command::deploy::{ApplicationChanges, Deploy};
 use crate::sim::command::operation::Operation;
-use crate::sim::command::operation::meaning::Meaning;
 use crate::sim::command::{Command, Reassign};
 use crate::sim::config::Peer;
 use crate::sim::time::{SimSpan, SimTime};
+use given::Given;
 
 /// A command that can cause harm, and the later commands that undo it.
 #[derive(Clone, Debug, PartialEq)]
@@ -33,6 +31,8 @@ pub(crate) struct Fault {
     repair: Remedy,
     /// What it did, if its line is a plan that is too long to quote.
     summary: Option<String>,
+    /// The label of its timeline entry.
+    pub(crate) note: Option<String>,
     /// When `--for` or a later command has restored all that it changed.
     pub(crate) end: Option<SimTime>,
     /// When a later command gave all that it changed other values, though not the scenario's own.
@@ -128,12 +128,6 @@ impl Fault {
         }
     }
 
-    /// When a later command undid it, if that was before `now`.
-    pub(crate) fn undone_at(&self, now: SimTime) -> Option<SimTime> {
-        let is_undone = self.times() == 1 && self.commands.len() > 1;
-        self.end.filter(|&end| is_undone && end < now)
-    }
-
     /// Whether it begins, is repeated or ends at this time.
     pub(crate) fn acts_at(&self, at: SimTime) -> bool {
         self.end == Some(at) || self.commands.iter().any(|command| command.at == at)
@@ -207,24 +201,10 @@ impl Session {
 
     /// The faults that are scheduled up to and including `end`, in time order.
     pub(crate) fn faults_until(&self, end: SimTime) -> Vec<Fault> {
-        let timeline = self.spec.scenario.config.timeline.iter();
-        let timeline = timeline.map(|(at, operation)| Scheduled {
-            at: *at,
-            line: render_operation(operation, &self.names),
-            operation: Arc::new(operation.clone()),
-        });
-        let typed = self.journal().iter().cloned();
-        let mut commands: Vec<_> = timeline.chain(typed).collect();
         let config = self.simulation.config();
-        commands.retain(|command| {
-            let meanings = command.operation.meanings(config);
-            meanings.iter().any(Meaning::is_change) && !self.spec.omitted.contains(command)
-        });
-        commands.stable_sort_by_key(|command| command.at);
-        commands.dedup();
         // Later commands count too, because they end a fault as `--for` would.
         let mut pairing = pairing::Pairing::new(&self.spec.scenario.config, config);
-        for command in commands {
+        for Given { command, entry } in self.changes_given() {
             let steps = self.resolved_commands(&command);
             let summary = match &steps[..] {
                 [it @ Command::Reassign(Reassign::Execute { .. })] => action::words(it, config),
@@ -247,6 +227,7 @@ impl Session {
                 line: masked(&command.line),
                 repair: repair.unwrap_or(Remedy::AvoidCommand),
                 summary,
+                note: entry.and_then(|it| it.note),
                 end: command.operation.duration.map(|span| command.at + span),
                 replaced: None,
                 remainder: Remainder::None,
@@ -261,12 +242,6 @@ impl Session {
         let groups = self.simulation.config().group_indices();
         let mut sources = groups.flat_map(|it| self.simulation.sources_of(it));
         !matches!(host, Peer::Producer(_)) || sources.any(|it| host == Peer::Producer(it.producer))
-    }
-
-    /// Whether the simulation has refused its command, so that it did nothing.
-    pub(super) fn has_refused(&self, fault: &Fault) -> bool {
-        let mut refusals = self.insight.commands.refusals.iter();
-        refusals.any(|it| it.at == fault.at && it.operation.commands == fault.steps())
     }
 
     /// A command with a name such as `coordinator:GROUP` has its commands only once it is applied.

@@ -14,7 +14,6 @@ use crate::command::{self, Problem, Reply};
 use crate::compact::Sort;
 use crate::insight::observation::overview::board::{Board, Table};
 use crate::rehearsal::attempt::{Attempt, Replies};
-use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::operator::TEAMS;
 use crate::rehearsal::{Loss, Mode, Rehearsal, Verdict};
@@ -23,6 +22,7 @@ use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::ProcessState;
+use crate::text::clock::Clock;
 use crate::text::strings::{append, escaped, listed, nearest};
 
 /// How often to check whether a foreground tool has exited.
@@ -56,9 +56,12 @@ impl Session {
         self.mode() == Mode::Operator && !self.spec.attempt.is_revealed
     }
 
-    /// The clock for displaying times. Operator mode shows the time of day, as logs and tools do.
+    /// The clock for displaying times. It shows the time of day if the scenario has a `start`, and
+    /// in operator mode, as logs and tools do.
     pub(crate) fn clock(&self) -> Clock {
-        Clock((self.mode() == Mode::Operator).then(|| self.simulation.epoch_ms(SimTime::ZERO)))
+        let has_start = self.spec.scenario.config.start_epoch_ms != 0 && !self.is_live();
+        let is_time_of_day = has_start || self.mode() == Mode::Operator;
+        Clock(is_time_of_day.then(|| self.simulation.epoch_ms(SimTime::ZERO)))
     }
 
     /// The exported metrics that an operator sees; `None` unless the user is on call.

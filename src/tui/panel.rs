@@ -39,6 +39,7 @@ mod runbook;
 pub(super) mod settings;
 pub(super) mod sheet;
 mod text_pane;
+pub(super) mod timeline;
 pub(super) mod trend;
 mod views;
 pub(super) mod wait;

@@ -172,6 +172,11 @@ impl<'a> Scene<'a> {
         self.beside.is_some() || self.demo().is_some_and(Demo::has_change)
     }
 
+    /// Whether the viewer can press keys, unlike that of a demo or a picture.
+    pub(crate) const fn has_keys(&self) -> bool {
+        self.model.demo.is_none() && self.model.picture.is_none()
+    }
+
     pub(crate) fn demo(&self) -> Option<&'a Demo> {
         self.model.demo.as_ref()
     }
@@ -379,7 +384,7 @@ impl<'a> Scene<'a> {
 
     /// Whether titles say that the producer is pinned. The viewer of a demo cannot change that.
     pub(crate) fn shows_pin(&self) -> bool {
-        self.model.panes.is_pinned() && self.demo().is_none()
+        self.model.panes.is_pinned() && self.has_keys()
     }
 
     /// A producer's name, with its position if there are several: `orders (2 of 5)`.

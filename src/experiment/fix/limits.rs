@@ -22,7 +22,7 @@ pub(crate) struct Limit {
     /// What that change is, as the subject of a sentence.
     pub(crate) relaxed: &'static str,
     /// The link of a chain that states the limit.
-    statement: String,
+    pub(crate) statement: String,
 }
 
 /// The remedy that relaxes a kind of limit, and what a sentence calls that; `None` for any other

@@ -4,7 +4,7 @@ use super::draft::{Draft, MIB, ample};
 use super::target::Target;
 use super::{Fix, Shown};
 use crate::command::units::show_duration;
-use crate::compact::{Sort, SortedSet};
+use crate::compact::SortedSet;
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::observation::names;
 use crate::kafka::acl::ResourceType;
@@ -44,16 +44,15 @@ impl Entry<'_> {
 /// In time order, without those that the run leaves out.
 fn entries(run: &Session) -> Vec<Entry<'_>> {
     let scenario = run.scenario();
-    let mut written: Vec<_> = (1..).zip(scenario.document.timeline()).collect();
-    written.stable_sort_by_key(|&(_, (at, _))| at);
-    let all = written.into_iter().zip(&scenario.config.timeline).map(
-        |((number, (at, line)), (_, operation))| Entry {
-            path: format!("timeline.{number}"),
-            at,
-            line,
+    let written = scenario.document.timeline_entries().into_iter();
+    let all = written
+        .zip(&scenario.config.timeline)
+        .map(|(entry, (_, operation))| Entry {
+            path: format!("timeline.{}", entry.number),
+            at: entry.at,
+            line: entry.line,
             operation,
-        },
-    );
+        });
     all.filter(|it| !run.spec().omits(it.at, it.operation))
         .collect()
 }
@@ -95,7 +94,7 @@ impl Fix {
             .filter(|it| !self.omitted.iter().any(|fault| it.is_in(fault)));
         let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
         self.omission = Some(format!("timeline=[{}]", kept.join(",")));
-        self.ended_at = ended_at(&self.omitted, run.now());
+        self.ended_at = ended_at(&self.omitted, run.now()).map(|it| run.clock().at(it));
     }
 }
 

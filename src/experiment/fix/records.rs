@@ -1,12 +1,13 @@
 //! Fits the remedies for record sizes, keys and partitioners.
 
-use super::draft::{Draft, MIB, services_of, setting};
+use super::draft::{Draft, MIB, Service, services_of, setting};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::observation::placing::family::{
     Form, can_divide, deserialized, families, weighted_list,
 };
 use crate::insight::observation::placing::key_map::keyed_loads;
+use crate::insight::observation::placing::placers;
 use crate::kafka::rdkafka_partitioner::RdkafkaPartitioner;
 use crate::kafka::settings::PartitionerClass;
 use crate::sim::config::{ClientConfig, KeyChoice, LoadConfig};
@@ -127,9 +128,19 @@ pub(super) fn salt(draft: &mut Draft<'_>) {
     });
 }
 
-/// Lets the partitioner spread the records that have an empty key, or none.
+/// Lets the partitioner spread the records that have an empty key or none, or the only key of a
+/// topic that is not compacted.
 pub(super) fn spread_keyless(draft: &mut Draft<'_>) {
-    let is_empty = |load: &LoadConfig| load.keys.keys.iter().all(Vec::is_empty);
+    let config = draft.config;
+    let is_constant = |load: &LoadConfig| {
+        let existing = config.topics[load.topic.index()].existing.as_ref();
+        load.keys.keys.len() == 1
+            && load.keys.explicit_partition.is_none()
+            && existing.is_none_or(|it| !it.settings.cleanup_policy.compacts())
+            && placers(config, load.topic).all(|it| it.load.keys.keys == load.keys.keys)
+    };
+    let is_empty =
+        |load: &LoadConfig| load.keys.keys.iter().all(Vec::is_empty) || is_constant(load);
     draft
         .services
         .retain(|it| it.config.loads.iter().any(is_empty));
@@ -189,25 +200,41 @@ pub(super) fn adaptive_partitioner(draft: &mut Draft<'_>) {
         if !java.version.at_least(3, 3) {
             draft.set(&format!("producer.{}", service.name), "version", "3.9");
         }
-        let mut sets = draft.run.scenario().origin.overrides.set.clone();
-        let known = sets.len();
-        // With keys, the default partitioner would place the records differently.
-        if service
-            .config
-            .loads
-            .iter()
-            .all(|it| it.keys.keys.is_empty())
-            && draft
-                .run
-                .remove_partitioner((service.first, service.name), &mut sets)
-                .is_ok()
-            && let Some((path, value)) = sets.get(known).and_then(|it| it.split_once('='))
-        {
-            draft.put(path.to_owned(), value);
-            draft.show("partitioner.class", "no partitioner.class".to_owned());
-        }
+        remove_partitioner(draft, service);
     }
     draft.advise();
+}
+
+pub(super) fn default_partitioner(draft: &mut Draft<'_>) {
+    if draft
+        .part
+        .cause
+        .has_condition(WarningKind::UnusedPartitions)
+    {
+        for service in draft.services.clone() {
+            remove_partitioner(draft, service);
+        }
+    }
+}
+
+fn remove_partitioner(draft: &mut Draft<'_>, service: Service<'_>) {
+    let mut sets = draft.run.scenario().origin.overrides.set.clone();
+    let known = sets.len();
+    // With keys, the default partitioner would place the records differently.
+    if service
+        .config
+        .loads
+        .iter()
+        .all(|it| it.keys.keys.is_empty())
+        && draft
+            .run
+            .remove_partitioner((service.first, service.name), &mut sets)
+            .is_ok()
+        && let Some((path, value)) = sets.get(known).and_then(|it| it.split_once('='))
+    {
+        draft.put(path.to_owned(), value);
+        draft.show("partitioner.class", "no partitioner.class".to_owned());
+    }
 }
 
 pub(super) fn any_rack(draft: &mut Draft<'_>) {

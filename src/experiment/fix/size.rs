@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use super::Fix;
 use crate::insight::measurement::trend::recorder::Buffered;
+use crate::remedy::Remedy;
 use crate::sim::command::property::PRODUCER_BYTE_RATE;
 use crate::text::number;
 
@@ -159,6 +160,25 @@ impl Fix {
         for change in self.changes.iter_mut().filter(|it| it.0 == capacity.path) {
             change.1.clone_from(&written);
         }
+    }
+
+    /// This fix with a setting that has no natural limit taken further in its direction; `None` if it
+    /// has no such setting.
+    pub(crate) fn stronger(&self) -> Option<Self> {
+        let mut fix = self.clone();
+        for shown in &mut fix.shown {
+            let (remedy, factor) = match shown.key.as_str() {
+                "linger.ms" | "linger_ms" | "queue.buffering.max.ms" => (Remedy::LargerBatches, 5),
+                "num.io.threads" => (Remedy::MoreHandlers, 2),
+                _ => continue,
+            };
+            let change = fix.changes.iter_mut().find(|it| it.0 == shown.path);
+            if let Some((_, value)) = change.filter(|_| self.remedies.contains(&remedy)) {
+                *value = (value.parse::<u64>().ok()? * factor).to_string();
+                shown.set_value(value);
+            }
+        }
+        (fix != *self).then_some(fix)
     }
 
     fn buffers(&self) -> impl Iterator<Item = &Capacity> {

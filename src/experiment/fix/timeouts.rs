@@ -177,6 +177,22 @@ pub(super) fn longer_block(draft: &mut Draft<'_>) {
     });
 }
 
+/// For calls that have waited in vain during a fault.
+pub(super) fn fail_fast(draft: &mut Draft<'_>) {
+    let has_refusals = |it: &Service<'_>| {
+        it.config.client.java().is_some()
+            && draft
+                .run
+                .simulation()
+                .producer_totals(it.first)
+                .records_refused
+                > 0
+    };
+    if !draft.causes.is_empty() && draft.services.iter().any(has_refusals) {
+        draft.advise();
+    }
+}
+
 pub(super) fn shorter_requests(draft: &mut Draft<'_>) {
     draft.clients(|client| match client {
         ClientConfig::Java(it) => setting(

@@ -191,6 +191,47 @@ fn safe_timeout_ms(service: &Service<'_>) -> u64 {
     lengths.fold(SHORT_TIMEOUT_MS, u64::max)
 }
 
+/// For a service that starts after the crash of another, and writes to its topics under another id.
+pub(super) fn reuse_transactional_id(draft: &mut Draft<'_>) {
+    let config = draft.config;
+    for fault in draft.causes {
+        let [Command::Producer(dead, ProducerFault::Crash)] = *fault.steps() else {
+            continue;
+        };
+        let Some(dead) = config
+            .producers
+            .get(dead.index())
+            .filter(|_| fault.end.is_none())
+        else {
+            continue;
+        };
+        let id = dead.client.transactional_id();
+        let is_successor = |&it: &ProducerIndex| {
+            let next = &config.producers[it.index()];
+            fault.at <= next.start
+                && next
+                    .client
+                    .transactional_id()
+                    .is_some_and(|it| Some(it) != id)
+                && next.topics().eq(dead.topics())
+        };
+        draft.services = services_of(
+            draft.run,
+            config.producer_indices().find(is_successor).into_iter(),
+        );
+        draft.each_service(|it| setting(it.instances == 1, "transactional.id", set_value(id?)));
+    }
+}
+
+pub(super) fn smaller_state_log(draft: &mut Draft<'_>) {
+    let brokers = draft.config.brokers.len();
+    draft.brokers("transaction.state.log.replication.factor", brokers);
+    let settings = &draft.config.brokers[0].settings.transactions;
+    if brokers < settings.state_log_min_isr as usize {
+        draft.brokers("transaction.state.log.min.isr", brokers);
+    }
+}
+
 /// For a producer that has stopped. The timeout stays above the length of its transactions.
 pub(super) fn shorter_transactions(draft: &mut Draft<'_>) {
     let is_about_transaction = [

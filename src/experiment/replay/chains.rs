@@ -73,7 +73,7 @@ impl Replayer<'_> {
         let unfixed = self
             .outcomes
             .iter()
-            .filter(|(it, _)| it.overrides.is_empty() && it.seed == 0);
+            .filter(|(it, _)| it.only_omits_faults());
         let candidates = unfixed.flat_map(|(_, outcome)| &outcome.diagnoses);
         let seen =
             candidates.filter(|it| is_similar(it, harm) && self.fault_of(&it.cause) == fault);
@@ -91,7 +91,7 @@ impl Replayer<'_> {
         let unfixed = self
             .outcomes
             .iter()
-            .filter(|(it, _)| it.overrides.is_empty() && it.seed == 0);
+            .filter(|(it, _)| it.only_omits_faults());
         let findings = unfixed
             .flat_map(|(_, it)| &it.findings)
             .filter(|it| it.symptom == symptom);
@@ -118,10 +118,7 @@ impl Replayer<'_> {
             _ => None,
         };
         let text = text.unwrap_or_else(|| escaped(&fault.line));
-        let link = Link {
-            at: Some(fault.at),
-            text: format!("{text} (found by replay)"),
-        };
+        let link = Link::new(Some(fault.at), format!("{text} (found by replay)"));
         Explanation::default().after(Mechanism::Detail, link)
     }
 

@@ -1,6 +1,7 @@
 //! Tests the findings of a finished run: replays confirm or correct the cause of each problem, and
 //! try its fixes.
 
+use super::actions::Response;
 use super::causes::{Attribution, Causes, Claim, Conclusion};
 use super::chains::{Explained, Revised};
 use super::outlook::Outlook;
@@ -41,6 +42,7 @@ pub(crate) struct Findings {
     pub(crate) replays: usize,
     pub(crate) events: u64,
     pub(crate) outlook: Outlook,
+    pub(crate) response: Response,
 }
 
 /// One symptom, whatever problems it belongs to.
@@ -88,15 +90,25 @@ impl Findings {
         Self::test(run, &run.run_summary(), budget)
     }
 
-    /// Whether there is a problem to test, or else a remaining fault.
+    /// Whether there is a problem to test, a remaining fault, or an action that may have averted a
+    /// problem.
     pub(crate) fn needs_replays(run: &Session, summary: &RunSummary) -> bool {
         let triage = &summary.triage;
-        !triage.problems.is_empty() || Outlook::of(run, triage, &[]).needs_continuation()
+        !triage.problems.is_empty()
+            || Outlook::of(run, triage, &[]).needs_continuation()
+            || Response::may_have_averted(run)
     }
 
     /// [`Findings::of`], for a run whose summary is known.
     pub(crate) fn test(run: &Session, summary: &RunSummary, budget: Budget) -> Self {
         Self::by(Replayer::new(run, summary, budget), summary)
+    }
+
+    /// The problems and what each action saved, for a picture of the run.
+    pub(crate) fn without_fixes(run: &Session, summary: &RunSummary) -> Self {
+        let mut replayer = Replayer::new(run, summary, Budget::Automatic);
+        replayer.fixed_problems = 0;
+        Self::by(replayer, summary)
     }
 
     /// The findings with only such fixes as keep every command of the timeline.
@@ -176,6 +188,12 @@ impl Findings {
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
         findings.correct_limits(run);
+        if !replayer.keeps_commands {
+            findings.response = replayer.measure_actions(&findings.problems);
+            for tested in findings.problems.iter_mut().take(replayer.fixed_problems) {
+                replayer.try_responses(tested, &findings.response);
+            }
+        }
         let outlook = Outlook::of(run, &summary.triage, &findings.problems);
         replayer.essential = ESSENTIAL_EVENTS;
         findings.outlook = outlook.tested(run, &summary.triage, replayer.available());
@@ -252,7 +270,7 @@ impl Replayer<'_> {
                 self.merge(&mut problems[index], problem, fault);
             }
             let index = index.unwrap_or(problems.len() - 1);
-            if index < PROBLEMS_MAX {
+            if index < self.fixed_problems {
                 self.try_fixes(&mut problems[index], &suggestions);
             }
         }
@@ -415,7 +433,10 @@ impl Replayer<'_> {
             .run
             .proposals(lead, &faults::behind(&self.faults, lead));
         let is_fix = |it: &&Fix| it.can_be_replayed() && !it.is_counterfactual();
-        let fix = proposals.iter().find(is_fix);
+        let fix = proposals
+            .iter()
+            .find(is_fix)
+            .filter(|_| self.fixed_problems > 0);
         let fix = fix.map(|it| self.variation(&it.with_largest_buffers()));
         let limits = self.run.suspect_limits(lead);
         let relaxation = limits.first().map(|it| self.variation(&it.relaxation));

@@ -2,6 +2,7 @@
 //! that fails, pairs one that leaves something to fix, and ranks them by benefit and side effects.
 
 mod sizing;
+mod table;
 #[cfg(test)]
 mod tests;
 pub(super) mod verdict;
@@ -15,7 +16,6 @@ use crate::insight::comparison::{Change, Measure};
 use crate::insight::diagnosis::triage::{Problem, ProblemHarm, Symptom};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
-use crate::sim::time::SimSpan;
 
 /// The most proposals that are tried for one problem.
 const FIXES_MAX: usize = 8;
@@ -32,12 +32,11 @@ pub(crate) struct Trial {
     /// The whole run's amount of that symptom with the fix; `None` if it is untested.
     pub(crate) amount: Option<u64>,
     pub(crate) changes: Vec<Change>,
-    /// The rows of its before-and-after table.
-    pub(crate) effects: Vec<MeasuredChange>,
+    /// All its differences to the run, and the rows of its before-and-after table.
+    effects: Vec<MeasuredChange>,
+    pub(crate) table: Vec<MeasuredChange>,
     /// What it leaves of each harm of the problem that it does not cure.
     pub(crate) leaves: Vec<(Symptom, u64)>,
-    /// The longest latency of its victims' late records.
-    pub(crate) longest_wait: Option<SimSpan>,
     /// The number of failed expectations without and with the fix.
     pub(crate) failed_expectations: [u64; 2],
     /// The name of an expectation that fails only with the fix.
@@ -112,7 +111,7 @@ impl Trial {
             changes: Vec::new(),
             effects: Vec::new(),
             leaves: Vec::new(),
-            longest_wait: None,
+            table: Vec::new(),
             failed_expectations: [0; 2],
             broken: None,
             relieved: Vec::new(),

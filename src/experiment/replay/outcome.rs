@@ -3,6 +3,7 @@
 use std::cell::LazyCell;
 
 use super::Variation;
+use super::toll::Toll;
 use crate::experiment::fix::Fix;
 use crate::insight::comparison::{Measure, Summary};
 use crate::insight::diagnosis::triage::{
@@ -36,6 +37,7 @@ pub(super) struct ReplayOutcome {
     pub(super) peaks: Vec<Buffered>,
     /// The brokers that a rolling restart has not reached by the end.
     pub(super) unrolled: usize,
+    pub(super) toll: Toll,
 }
 
 pub(super) struct Leftover {
@@ -53,6 +55,7 @@ impl ReplayOutcome {
         Self {
             peaks: producers.map(|it| peak(it).unwrap_or_default()).collect(),
             unrolled: session.simulation().brokers_to_roll(),
+            toll: Toll::of(session),
             amounts: triage.amounts.clone(),
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),

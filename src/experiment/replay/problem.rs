@@ -27,6 +27,8 @@ pub(crate) struct TestedProblem {
     pub(crate) explained: Explained,
     /// The fault of that part, and those that did the same harm.
     pub(crate) faults: Vec<Fault>,
+    /// Whether the first of them is a deploy that does the harm without its settings too.
+    pub(crate) is_restart: bool,
     pub(crate) bottleneck: Bottleneck,
     /// The best first.
     pub(crate) trials: Vec<Trial>,
@@ -53,7 +55,9 @@ impl TestedProblem {
         let best = &self.trials.first()?.fix;
         let advice = *self.advice.first()?;
         let is_better = match best.approach() {
-            Approach::Timer | Approach::Wait => advice.approach() == Approach::Hardware,
+            Approach::Timer | Approach::Response | Approach::Wait => {
+                advice.approach() == Approach::Hardware
+            }
             Approach::Hardware => advice.approach() == Approach::Setting,
             _ => best.is_last_resort() && best.suggestion.is_none(),
         };
@@ -157,6 +161,7 @@ impl Replayer<'_> {
             faults: behind.into_iter().cloned().collect(),
             problem,
             causes,
+            is_restart: false,
             bottleneck: Bottleneck::Untested,
             trials: Vec::new(),
             advice: Vec::new(),
@@ -234,7 +239,8 @@ impl Replayer<'_> {
         tested.advice = advice
             .into_iter()
             .filter(|it| {
-                it.approach() != Approach::Recovery
+                !it.is_counterfactual()
+                    || it.approach() != Approach::Recovery
                     || !it.omitted.iter().all(|fault| fault.is_over(run.now()))
             })
             .flat_map(|it| it.remedies)
@@ -264,16 +270,13 @@ impl Replayer<'_> {
         tested
             .faults
             .retain(|it| Some(it) == root || !restarts.contains(it));
-        if root.is_some_and(|it| restarts.contains(it)) {
-            let mut note = "the restart does this, with or without new settings";
-            // A review after the restart has seen only the new client, which was not to blame.
-            if tested.lead().symptom == Symptom::Unsent
-                && tested.lead().main().cause.command().is_none()
-            {
-                tested.explained.cause = self.found_by_replay(tested.explained.attribution.fault);
-                note = "a process sends nothing while it restarts";
-            }
-            push_new(&mut tested.problem.notes, note.to_owned());
+        tested.is_restart = root.is_some_and(|it| restarts.contains(it));
+        // A review after the restart has seen only the new client, which was not to blame.
+        if tested.is_restart
+            && tested.lead().symptom == Symptom::Unsent
+            && tested.lead().main().cause.command().is_none()
+        {
+            tested.explained.cause = self.found_by_replay(tested.explained.attribution.fault);
         }
     }
 }

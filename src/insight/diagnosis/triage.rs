@@ -23,17 +23,12 @@ use crate::insight::diagnosis::why::{self, CHAINS_MAX, Chain, Link, Mechanism, Q
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::names;
 use crate::sim::Simulation;
-use crate::sim::fact::Fact;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::time::SimSpan;
 use expectations::Breaches;
 pub(crate) use parts::SymptomPart;
 pub(crate) use problem::{Problem, ProblemHarm};
 use rank::Severity;
 pub(crate) use symptom::{Amounts, Class, Symptom};
-
-/// The longest time between an event in the cluster and the recovery that it explains.
-const RECOVERY: SimSpan = SimSpan::from_seconds(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -181,15 +176,6 @@ impl Triage {
         triage.problems = problem::group(&triage.findings, simulation.now());
         rank::sort(&mut triage.problems, &triage.amounts);
         triage.assign_roles();
-        for index in 0..triage.problems.len() {
-            let lead = triage.problems[index].lead();
-            triage.problems[index].notes = triage
-                .spread(lead)
-                .filter(|_| simulation.config().brokers.len() > 1)
-                .into_iter()
-                .chain(recovery(lead, simulation, insight))
-                .collect();
-        }
         triage
     }
 
@@ -215,26 +201,6 @@ impl Triage {
             }
         }
         self.findings.stable_sort_by_key(|it| (it.role, rank(it)));
-    }
-
-    /// How an outage of some partitions came to block the others.
-    fn spread(&self, harm: &ProblemHarm) -> Option<String> {
-        let has = |kind| {
-            self.findings.iter().any(|it| {
-                it.symptom == Symptom::Warning(kind)
-                    && it.main().cause.has_root_of(&harm.main().cause)
-            })
-        };
-        let is_full = harm.main().cause.has_condition(WarningKind::BufferBound)
-            || has(WarningKind::BufferBound)
-            || has(WarningKind::QueueFull);
-        (harm.symptom.class() == Class::Delivery
-            && is_full
-            && has(WarningKind::PartitionsOffline)
-            && has(WarningKind::DeadLeaderPinsPool))
-        .then(|| {
-            "records without a leader filled the buffer, which all partitions share".to_owned()
-        })
     }
 }
 
@@ -276,44 +242,6 @@ fn find_culprits(
         .collect()
 }
 
-/// The event in the cluster that ended a delay.
-fn recovery(harm: &ProblemHarm, simulation: &Simulation, insight: &Insight) -> Option<String> {
-    let part = harm.main();
-    let last_late = part
-        .producers()
-        .filter_map(|it| insight.latency().by_record.producer(it)?.last_late)
-        .max()?;
-    // A later fault can make a few more records late.
-    let is_own = last_late <= harm.whole().last + RECOVERY;
-    if harm.symptom != Symptom::Late || simulation.now() < last_late + RECOVERY || !is_own {
-        return None;
-    }
-    let config = simulation.config();
-    let mut events = insight
-        .log()
-        .entries()
-        .map(|it| &it.first)
-        .filter(|it| it.at <= last_late && last_late.since(it.at) <= RECOVERY);
-    let event = events.find_map(|it| match &it.fact {
-        Fact::IsrChanged { partition, isr } if part.cause.has(Mechanism::SlowFollower) => {
-            let replicas = simulation.partition_state(*partition).replicas;
-            let gone = replicas.into_iter().find(|it| !isr.contains(it))?;
-            Some(format!(
-                "broker {} had left the ISR",
-                names::broker(config, gone)
-            ))
-        }
-        Fact::LeaderChanged {
-            leader: Some(_), ..
-        } if part.cause.has(Mechanism::Failover) => Some("new leaders had been elected".to_owned()),
-        _ => None,
-    })?;
-    Some(format!(
-        "writes recovered at {:.1} s, when {event}",
-        last_late.as_seconds()
-    ))
-}
-
 /// The answer of the dashboard's `why`: the present state and the harm so far, and then the
 /// stalls whose roots these do not show.
 pub(crate) fn explain(
@@ -338,16 +266,7 @@ pub(crate) fn explain(
             .stall_text(harm.amount)
             .filter(|_| is_selected && is_new && chains.len() < CHAINS_MAX)
         {
-            chains.push(
-                [
-                    &[Link {
-                        at: Some(part.first),
-                        text,
-                    }],
-                    part.cause.links(),
-                ]
-                .concat(),
-            );
+            chains.push([&[Link::new(Some(part.first), text)], part.cause.links()].concat());
         }
     }
     chains

@@ -91,12 +91,16 @@ impl Question {
 }
 
 /// One link of a causal chain: a state or an event.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Eq)]
 pub struct Link {
     /// The start of the state or the time of the event, if known.
     pub at: Option<SimTime>,
     /// The description, without a full stop.
     pub text: String,
+    /// What a timeline says instead: it counts its subjects, and has no figure that soon changes.
+    brief: Option<String>,
+    /// When the state was observed.
+    seen: Option<SimTime>,
 }
 
 /// The distinct times in these chains, in order of appearance. The user can jump to them by number.
@@ -212,6 +216,11 @@ impl Cause {
     /// A root that has remedies.
     fn setting(mechanism: Mechanism, text: String) -> Self {
         Self::Via(mechanism, Link::now(text), Box::new(Self::Unknown))
+    }
+
+    /// A root that adds nothing to a summary.
+    fn remark(link: Link) -> Self {
+        Self::Via(Mechanism::Detail, link, Box::new(Self::Unknown))
     }
 
     fn or_else(self, other: impl FnOnce() -> Self) -> Self {
@@ -429,6 +438,9 @@ impl<'a> Context<'a> {
             }
             Cause::Effect(_) | Cause::Via(..) | Cause::Unknown => {}
         }
+        for link in &mut chain {
+            link.seen = Some(self.simulation.now());
+        }
         let explanation = Explanation {
             chain: chain.into(),
             mechanisms: mechanisms.into(),
@@ -485,11 +497,42 @@ impl<'a> Context<'a> {
 }
 
 impl Link {
-    fn since(at: SimTime, text: String) -> Self {
-        Self { at: Some(at), text }
+    pub(crate) const fn new(at: Option<SimTime>, text: String) -> Self {
+        Self {
+            at,
+            text,
+            brief: None,
+            seen: None,
+        }
     }
 
-    fn now(text: String) -> Self {
-        Self { at: None, text }
+    const fn since(at: SimTime, text: String) -> Self {
+        Self::new(Some(at), text)
+    }
+
+    const fn now(text: String) -> Self {
+        Self::new(None, text)
+    }
+
+    fn briefly(mut self, brief: String) -> Self {
+        self.brief = Some(brief);
+        self
+    }
+
+    /// Its text in a timeline.
+    pub(crate) fn brief(&self) -> &str {
+        self.brief.as_ref().unwrap_or(&self.text)
+    }
+
+    /// A time at which it held, and when it was observed. `None` if it only explains a harm.
+    pub(crate) fn sighting(&self) -> Option<(SimTime, SimTime)> {
+        let at = self.at.or(self.seen)?;
+        Some((at, self.seen.unwrap_or(at)))
+    }
+}
+
+impl PartialEq for Link {
+    fn eq(&self, other: &Self) -> bool {
+        self.at == other.at && self.text == other.text
     }
 }

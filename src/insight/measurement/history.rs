@@ -7,7 +7,6 @@
 //! - Start-up, a routine commit and a catch-up burst have no impact.
 
 mod groups;
-mod impact;
 mod partitions;
 mod producers;
 
@@ -19,6 +18,7 @@ use crate::insight::measurement::accounts::{
     Accounts, Health, PartitionAccount, ProducerAccount, simulated,
 };
 use crate::insight::measurement::condition::SATURATED;
+use crate::insight::measurement::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::measurement::trend::recorder::Curves;
 use crate::insight::measurement::trend::{Calm, Trend};
 use crate::insight::observation::metrics::sampler::traffic::Traffic;
@@ -26,8 +26,6 @@ use crate::insight::observation::transaction_history::TransactionHistory;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use groups::Unreplicated;
-use impact::Tick;
-pub(crate) use impact::{Impact, Period, Periods, Point, Track};
 pub(crate) use partitions::is_available;
 use partitions::{Delayed, PartitionHistory};
 pub(crate) use producers::ProducerHistory;

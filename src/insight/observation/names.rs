@@ -19,10 +19,7 @@ pub fn producer(config: &Config, producer: ProducerIndex) -> &str {
         .map_or("?", |producer| &producer.name)
 }
 
-pub(in crate::insight) fn transactional_id(
-    config: &Config,
-    producer: ProducerIndex,
-) -> Option<&str> {
+pub(crate) fn transactional_id(config: &Config, producer: ProducerIndex) -> Option<&str> {
     let producer = config.producers.get(producer.index())?;
     producer.client.transactional_id()
 }

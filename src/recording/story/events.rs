@@ -3,7 +3,7 @@
 use super::{GAP, SETTLED, goes_on_after};
 use crate::compact::Sort;
 use crate::insight::diagnosis::triage::ProblemHarm;
-use crate::insight::measurement::history::Period;
+use crate::insight::measurement::impact::Period;
 use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::fact::symptom::SymptomKind;

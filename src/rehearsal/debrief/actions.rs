@@ -3,12 +3,12 @@
 use serde::Serialize;
 
 use crate::rehearsal::attempt::Attempt;
-use crate::rehearsal::clock::Clock;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Playbook, Task};
 use crate::rehearsal::{Rehearsal, Verdict, grade, steps};
 use crate::sim::command::operation::Verb;
 use crate::sim::time::SimTime;
+use crate::text::clock::Clock;
 
 /// One operator action.
 #[derive(Clone, Debug, PartialEq, Serialize)]

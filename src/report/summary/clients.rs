@@ -6,6 +6,7 @@ use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::measurement::accounts::simulated;
 use crate::insight::measurement::accounts::thresholds::{FILL_COST, WAIT_COST, WAIT_PROBLEM};
+use crate::insight::measurement::delay::ServiceLatency;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::insight::run_summary::RowKind;
@@ -148,19 +149,32 @@ impl Source<'_> {
             row.add(format!("longest wait {}{place}", number::span(wait)));
         }
 
-        // No record of that service was late, so only the wait for `poll()` exceeds its limit.
-        if let Some((slowest, shown)) = slowest.zip(shown)
-            && slowest.name != shown.name
-        {
-            let p99 = slowest.quantiles[2];
-            let client = self.simulation.client_settings(slowest.producers[0]);
-            let is_polled_late = client.rdkafka().is_some() && slowest.limit < p99;
+        if let Some((slowest, shown)) = slowest.zip(shown) {
+            self.add_polling(row, slowest, slowest.name == shown.name);
+        }
+    }
+
+    /// Says if only the wait for `poll()` makes the slowest service exceed its limit.
+    fn add_polling(self, row: &mut Row, slowest: &ServiceLatency, is_shown: bool) {
+        let p99 = slowest.quantiles[2];
+        let client = self.simulation.client_settings(slowest.producers[0]);
+        let account = self
+            .insight
+            .accounts(self.simulation)
+            .sum(slowest.producers.iter().copied());
+        let is_polled_late = client.rdkafka().is_some()
+            && slowest.limit < p99
+            && slowest.late.records + account.failed == 0;
+        if !is_shown {
             let reason = if is_polled_late {
                 ", which waits for its next poll()"
             } else {
                 ""
             };
-            row.add(format!("p99 {} in `{}`{reason}", text(p99), slowest.name));
+            let p99 = Measure::Latency.text(Some(p99.as_seconds()));
+            row.add(format!("p99 {p99} in `{}`{reason}", slowest.name));
+        } else if is_polled_late {
+            row.add("brokers acknowledged in time, but the reports wait for the next poll()");
         }
     }
 
@@ -169,11 +183,15 @@ impl Source<'_> {
             return;
         }
 
-        let was_full = self.summary.value(Measure::BufferFull).is_some();
-        let (word, measure) = if was_full {
-            ("full at", Measure::BufferFull)
-        } else {
-            ("peak", Measure::PeakFill)
+        let (text, measure) = match self.summary.value(Measure::BufferFull) {
+            Some(at) => (
+                format!("full at {}", self.clock.show(at)),
+                Measure::BufferFull,
+            ),
+            None => (
+                format!("peak {}", self.text(Measure::PeakFill)),
+                Measure::PeakFill,
+            ),
         };
         let name = self.summary.measures.worst(measure);
         let mut producers = self.insight.curves.producers.iter();
@@ -182,11 +200,7 @@ impl Source<'_> {
         });
         row.sparkline = named.map(|(_, it)| Sparkline::of_peaks(&it.fill, 1.0));
 
-        row.add(format!(
-            "{word} {}{}",
-            self.text(measure),
-            self.worst(measure)
-        ));
+        row.add(text + &self.worst(measure));
         let has_blocked = self.summary.value(Measure::SendBlocked) > Some(0.0);
         if has_blocked {
             row.add_marked(
@@ -200,7 +214,7 @@ impl Source<'_> {
         if self.summary.value(Measure::PeakFill) >= Some(FILL_COST) {
             row.raise(Mark::Cost);
         }
-        if was_full || has_blocked {
+        if measure == Measure::BufferFull || has_blocked {
             row.raise(self.mark_of_findings(RowKind::Delivery));
         }
         let noun = |it: Subject| format!("the backlog of {}", it.label(self.simulation.config()));
@@ -237,7 +251,12 @@ impl Source<'_> {
         if aborts > 0 || curve.whole().max >= WAIT_COST {
             row.raise(Mark::Cost);
         }
-        if self.summary.count(Measure::Hanging) > 0 {
+        let config = self.simulation.config();
+        let undelivered = self.summary.triage.leads().filter(|it| it.is_undelivered());
+        let mut victims = undelivered.flat_map(|it| it.main().producers());
+        let cannot_commit = self.summary.count(Measure::Commits) == 0
+            && victims.any(|it| names::transactional_id(config, it).is_some());
+        if cannot_commit || self.summary.count(Measure::Hanging) > 0 {
             row.raise(Mark::Problem);
         }
     }

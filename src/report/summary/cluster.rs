@@ -44,6 +44,7 @@ fn replica_extension(simulation: &Simulation) -> f64 {
 impl Source<'_> {
     pub(super) fn partitions(self, row: &mut Row) {
         let summary = self.summary;
+        row.add_counts();
         row.add(match summary.value(Measure::Skew) {
             _ if self.insight.partitions().len() == 1 => "1 partition".to_owned(),
             Some(skew) => format!("busiest {skew:.2}x the mean{}", self.worst(Measure::Skew)),
@@ -56,7 +57,6 @@ impl Source<'_> {
                 self.worst(Measure::MovedKeys)
             ));
         }
-        row.add_counts();
         if summary.measures.has(Measure::CrossRack) {
             row.add(format!("{} cross-rack", self.text(Measure::CrossRack)));
         }
@@ -115,7 +115,7 @@ impl Source<'_> {
                 names::topic(config, view.topic),
                 count(view.replicas.len() as u64, "replica")
             ));
-            if view.replicas.len() < min_isr(view) {
+            if view.min_isr < min_isr(view) {
                 row.add(format!(
                     "min.insync.replicas={} acts as {}",
                     min_isr(view),
@@ -143,8 +143,8 @@ impl Source<'_> {
         row.add_marked(
             Mark::Unknown,
             format!(
-                "{partitions} under-replicated since {:.0} s",
-                since.as_seconds()
+                "{partitions} under-replicated since {}",
+                self.clock.at(since)
             ),
         );
         row.add(format!(
@@ -181,10 +181,29 @@ impl Source<'_> {
             return;
         }
 
+        let views = self.insight.partitions().iter();
+        let alike = views.filter(|it| {
+            let account = PartitionAccount::of(it, simulation);
+            account.lacks_replicas()
+                && account.in_sync == left
+                && (left == 0 || it.min_isr == weakest.min_isr)
+        });
+        let alike = alike.count() as u64;
+        let subject = match alike {
+            0 | 1 => format!("`{}`", names::partition(config, weakest.index)),
+            _ if alike == self.summary.count(Measure::UnderReplicated) => "they".to_owned(),
+            _ => format!("{alike} of them"),
+        };
         let margin = match (left, left.checked_sub(weakest.min_isr)) {
-            (0, _) => "is offline".to_owned(),
-            (_, None) => "refuses writes with acks=all".to_owned(),
-            (1, _) => "has only one copy of each new record".to_owned(),
+            (0, _) => format!("{} offline", plural(alike, "is", "are")),
+            (_, None) => format!(
+                "{} writes with acks=all",
+                plural(alike, "refuses", "refuse")
+            ),
+            (1, _) => format!(
+                "{} only one copy of each new record",
+                plural(alike, "has", "have")
+            ),
             (_, Some(0)) => "cannot lose another replica and still accept acks=all".to_owned(),
             (_, Some(spare)) => format!(
                 "can lose {} and still accept acks=all",
@@ -193,11 +212,10 @@ impl Source<'_> {
         };
         row.raise(Mark::Problem);
         row.conclusion = Some(format!(
-            "The run ends without {} {}{reason}, so {partitions} {} under-replicated, and `{}` {margin}",
+            "The run ends without {} {}{reason}, so {partitions} {} under-replicated, and {subject} {margin}",
             plural(down.len(), "broker", "brokers"),
             names::numbers(&down),
             plural(self.summary.count(Measure::UnderReplicated), "is", "are"),
-            names::partition(config, weakest.index),
         ));
     }
 

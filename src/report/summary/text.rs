@@ -5,8 +5,9 @@ use anstyle::AnsiColor;
 use super::sparkline::CELLS;
 use super::{Mark, Row, SummaryTable};
 use crate::report::text::COLUMNS;
+use crate::sim::time::SimTime;
 use crate::text::strings::{append, escaped};
-use crate::text::{number, wrap};
+use crate::text::wrap;
 
 const NAME_COLUMNS: usize = 13;
 const SPARKLINE_START: usize = 4 + NAME_COLUMNS;
@@ -97,9 +98,9 @@ impl SummaryTable {
         }
         format!(
             "{:>SPARKLINE_START$}{} {}\n",
-            "0s ",
+            self.clock.short_time(SimTime::ZERO) + " ",
             String::from_iter(cells),
-            number::moment(self.end)
+            self.clock.short_time(self.end)
         )
     }
 }

@@ -404,11 +404,25 @@ pub(super) static TIMELINE: TableSpec = TableSpec {
     name: "[[timeline]]",
     help: "A scheduled command",
     fields: &[
-        required("at", DURATION, "time since the start of the run"),
+        required(
+            "at",
+            DURATION,
+            "time since the start of the run or, with `scenario.start`, a time of day in UTC",
+        ),
         required(
             "do",
             Kind::Command,
             "command to run, as typed at the `:` prompt",
+        ),
+        optional(
+            "note",
+            Kind::Text,
+            "label in the report's timeline and on the time axis",
+        ),
+        optional(
+            "role",
+            Kind::Word(&["action", "cause"]),
+            "whether the report measures it as a response to the incident; inferred by default",
         ),
         default(
             "routine",

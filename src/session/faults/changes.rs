@@ -28,15 +28,18 @@ pub(crate) struct Change {
     pub(crate) labels: Vec<String>,
     /// Whether something is broken, and not only changed.
     pub(crate) is_fault: bool,
+    /// Whether the report has measured it as a response to the incident.
+    pub(crate) is_action: bool,
 }
 
 impl Change {
-    fn instant(at: SimTime, labels: Vec<String>) -> Self {
+    pub(crate) const fn instant(at: SimTime, labels: Vec<String>) -> Self {
         Self {
             from: at,
             to: None,
             labels,
             is_fault: false,
+            is_action: false,
         }
     }
 
@@ -49,7 +52,7 @@ impl Session {
     /// The past and future faults, commands and steps of a load's rate, in time order.
     pub(crate) fn all_changes(&self) -> Vec<Change> {
         let mut faults = self.faults_until(SimTime::NEVER);
-        faults.retain(|it| !self.has_refused(it));
+        faults.retain(|it| !self.has_refused(&it.commands[0]));
         let mut changes: Vec<_> = faults.iter().map(|it| self.change_of(it)).collect();
         changes.extend(self.load_steps().iter().map(LoadStep::change));
         changes.stable_sort_by_key(|it| it.from);
@@ -87,6 +90,8 @@ impl Session {
             [command] => labels(command, config),
             _ => None,
         };
+        let labels =
+            labels.unwrap_or_else(|| labels_of_line(fault.summary.as_ref().unwrap_or(&fault.line)));
         // A fault that is there from the start describes the environment.
         let is_fault = breaks(fault.repair()) && (fault.at > SimTime::ZERO || fault.end.is_some());
         let lasts = is_fault && fault.remainder != Remainder::None;
@@ -107,9 +112,9 @@ impl Session {
                     shifted(it)
                 }
             }),
-            labels: labels
-                .unwrap_or_else(|| labels_of_line(fault.summary.as_ref().unwrap_or(&fault.line))),
+            labels: fault.note.iter().cloned().chain(labels).collect(),
             is_fault,
+            is_action: false,
         }
     }
 
@@ -219,7 +224,7 @@ fn rate(micro_records_per_second: u64) -> String {
 }
 
 /// A command line, and its first three, two and one words. One setting does not stand for several.
-fn labels_of_line(line: &str) -> Vec<String> {
+pub(crate) fn labels_of_line(line: &str) -> Vec<String> {
     let words: Vec<_> = line.split(' ').collect();
     if let Some(tool) = words[0].strip_prefix("kafka-") {
         let tool = tool.trim_end_matches(".sh");

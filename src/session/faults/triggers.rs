@@ -45,7 +45,9 @@ impl Session {
     pub(crate) fn triggers(&self) -> Vec<Trigger> {
         let config = self.simulation.config();
         let faults = self.applied_faults();
-        let applied = faults.iter().filter(|it| !self.has_refused(it));
+        let applied = faults
+            .iter()
+            .filter(|it| !self.has_refused(&it.commands[0]));
         let mut triggers: Vec<_> = applied.map(|it| self.trigger_of(it)).collect();
         let steps = self.load_steps();
         let past = steps.iter().filter(|it| it.at <= self.now());

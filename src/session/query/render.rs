@@ -2,8 +2,8 @@
 
 use crate::compact::{Sort, SortedSet};
 use crate::promql::{Labels, Matrix};
-use crate::rehearsal::clock::Clock;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::clock::Clock;
 use crate::text::columns::Columns;
 use crate::text::number;
 use crate::text::strings::{append, escaped};

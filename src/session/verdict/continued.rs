@@ -82,7 +82,7 @@ impl Session {
         let remains = |fault: &&Fault| {
             let may_stall = fault.end.is_none() && fault.repair() != Remedy::LowerRate;
             let is_rolling = fault.is_roll() && self.simulation.is_rolling();
-            !self.has_refused(fault)
+            !self.has_refused(&fault.commands[0])
                 && (fault.is_in_force(self.now())
                     || is_rolling
                     || may_stall && stalling.contains(fault))

@@ -54,6 +54,12 @@ impl Assignment {
         (self.aspect == Aspect::Whole || self.aspect == aspect) && self.property.includes(property)
     }
 
+    /// Whether it gives a producer a lower rate than the scenario does at that time.
+    pub(crate) fn sheds_load(&self, scenario: &Config, at: SimTime) -> bool {
+        let values = (&self.value, self.property.configured(scenario, at));
+        matches!(values, (&Value::Rate(rate), Some(Value::Rate(usual))) if rate < usual)
+    }
+
     /// Whether the value is the one that the scenario has at that time without any command.
     pub(crate) fn is_healthy(&self, scenario: &Config, at: SimTime) -> bool {
         match self.property.configured(scenario, at) {

@@ -18,7 +18,7 @@ use ratatui::widgets::Widget;
 use super::{Panel, highlight, list};
 use crate::command::screen::pane::Pane;
 use crate::insight::observation::overview::board::{Board, BoardMetric, Table};
-use crate::rehearsal::clock::Clock;
+use crate::text::clock::Clock;
 use crate::text::number;
 use crate::tui::layout::{below, right_of};
 use crate::tui::scene::Scene;

@@ -32,8 +32,9 @@ pub(crate) fn height(scene: &Scene<'_>, screen: Rect) -> u16 {
     let width = screen.width.saturating_sub(AROUND_CELLS);
     // The tallest evidence counts, so that the panes stay still while the selection moves.
     let evidence = (0..card.choices.len()).map(|index| evidence(theme, card, index, width).len());
-    let lines =
-        summary(theme, card, width).len() + card.choices.len() + evidence.max().unwrap_or(0);
+    let lines = summary(theme, card, width, usize::MAX).len()
+        + card.choices.len()
+        + evidence.max().unwrap_or(0);
     u16::try_from(lines + 2)
         .unwrap_or(u16::MAX)
         .min(screen.height.saturating_sub(OTHER_LINES))
@@ -47,8 +48,8 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     let area = inside(outline);
     Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
     (&title(scene, card, area.width)).render(outline, buffer);
-    let mut lines = summary(theme, card, area.width);
     let room = usize::from(area.height).saturating_sub(card.choices.len());
+    let mut lines = summary(theme, card, area.width, room);
     truncate(&mut lines, room, theme);
     let selected = lines.len() + card.selected;
     lines.extend(choices(theme, card, area.width));
@@ -67,7 +68,7 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     }
 }
 
-fn truncate(lines: &mut Vec<Line<'static>>, most: usize, theme: &Theme) {
+pub(super) fn truncate(lines: &mut Vec<Line<'static>>, most: usize, theme: &Theme) {
     if lines.len() > most {
         lines.truncate(most);
         if let Some(last) = lines.last_mut() {
@@ -92,8 +93,8 @@ fn title<'a>(scene: &Scene<'a>, card: &EndCard, width: u16) -> Title<'a> {
     }
 }
 
-/// The lines above the choices.
-fn summary(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
+/// The lines above the choices. Its timeline is shortened if they are more than `most`.
+fn summary(theme: &Theme, card: &EndCard, width: u16, most: usize) -> Vec<Line<'static>> {
     if card.is_trying {
         return vec![
             theme
@@ -102,10 +103,13 @@ fn summary(theme: &Theme, card: &EndCard, width: u16) -> Vec<Line<'static>> {
         ];
     }
     let Some(comparison) = &card.comparison else {
-        let text = card.text.iter();
-        return text
-            .flat_map(|it| wrapped(it, theme.styles.text.plain, width))
-            .collect();
+        let paragraph = |it: &String| wrapped(it, theme.styles.text.plain, width);
+        let (result, others) = card.text.split_at(card.text.len().min(1));
+        let mut lines: Vec<_> = result.iter().flat_map(paragraph).collect();
+        let room = most.saturating_sub(lines.len());
+        lines.extend(super::timeline::lines(theme, &card.timeline, width, room));
+        lines.extend(others.iter().flat_map(paragraph));
+        return lines;
     };
     let mut lines = effects(theme, comparison, width);
     let warning = comparison.warning.iter();

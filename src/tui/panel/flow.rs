@@ -22,7 +22,7 @@ use super::Panel;
 use super::fill::{self, BufferPanel};
 use super::metrics::{self, Metrics};
 use crate::command::screen::pane::Pane;
-use crate::insight::measurement::history::Impact;
+use crate::insight::measurement::impact::Impact;
 use crate::insight::measurement::obstacle::{Obstacle, Route, connection};
 use crate::insight::measurement::pipeline::Pipeline;
 use crate::insight::observation::names;

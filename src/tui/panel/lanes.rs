@@ -22,7 +22,7 @@ use ratatui::text::{Line, Span};
 use super::views::ReadLanes;
 use super::{Panel, Selectable, list, whole};
 use crate::command::screen::pane::Pane;
-use crate::insight::measurement::history::{Impact, Track};
+use crate::insight::measurement::impact::{Impact, Track};
 use crate::insight::observation::metrics::series::Bucket;
 use crate::sim::time::SimTime;
 use crate::tui::layout::lanes::split;

@@ -311,7 +311,7 @@ impl Panel for LogPane<'_> {
         if self.shown < all as usize {
             parts.push(format!("{} of {all} partitions", self.shown));
         }
-        let has_keys = !model.is_plain_mode() && self.scene.demo().is_none();
+        let has_keys = !model.is_plain_mode() && self.scene.has_keys();
         if model.panes.is_focused(Pane::Markers) && has_keys {
             let key = |msg: Msg| model.settings.keymap.label_of(&msg);
             parts.push(format!("{} {} zoom", key(Msg::ZoomIn), key(Msg::ZoomOut)));

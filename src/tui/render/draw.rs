@@ -94,8 +94,10 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     for (row, line) in (0..).zip(panel::what_if::lines(scene, band)) {
         text::put_line_cut(buffer, band, row, &line, scene.theme().glyphs.ellipsis);
     }
+    let timeline = panel::timeline::band(scene, area);
     match scene.model.end_card() {
         _ if scene.model.is_tuning() => {}
+        _ if !timeline.is_empty() => panel::timeline::draw(scene, &timeline, plan.band, buffer),
         Some(_) => panel::end_card::draw(scene, plan.band, buffer),
         None => caption::draw(scene, plan.band, buffer),
     }

@@ -13,7 +13,7 @@ use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
 use crate::tui::layout::overview::{self, Usage};
 use crate::tui::layout::{self, Dashboard, Slot, Wants};
-use crate::tui::panel::{caption, difference, end_card, lesson, what_if};
+use crate::tui::panel::{caption, difference, end_card, lesson, timeline, what_if};
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 
@@ -69,8 +69,8 @@ impl Plan {
         };
 
         let upper = Rect {
-            // In a demo, the footer falls outside the screen.
-            height: (area.height + u16::from(scene.demo().is_some()))
+            // Without keys, the footer falls outside the screen.
+            height: (area.height + u16::from(!scene.has_keys()))
                 .saturating_sub(differences + captions + task),
             ..area
         };
@@ -147,9 +147,10 @@ impl Plan {
     }
 }
 
-/// The height of the band: that of an open end `card`, or else of the captions.
+/// The height of the band: that of an open end `card` or of a timeline, or else of the captions.
 fn band_lines(scene: &Scene<'_>, area: Rect, card: u16, has_free_line: bool) -> u16 {
     let model = scene.model;
+    let card = card.max(timeline::band(scene, area).len() as u16);
     let mut lines = if card > 0 {
         card
     } else if model.hides_captions() {

@@ -6,6 +6,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use super::{Run, seek_to, what_if};
 use crate::experiment::effects::{self, Aim};
 use crate::report::assessment::{Assessment, Proposal};
+use crate::report::timeline::Timeline;
 use crate::scenario::lesson::{Effect, Promise, overrides};
 use crate::scenario::library;
 use crate::session::Session;
@@ -82,6 +83,7 @@ fn card(headline: String, text: Vec<String>, choices: Vec<Choice>) -> EndCard {
     EndCard {
         headline,
         text,
+        timeline: Timeline::default(),
         choices,
         selected: 0,
         is_trying: false,
@@ -104,9 +106,8 @@ fn of_lesson(session: &Session, theme: &Theme) -> Option<EndCard> {
 
 fn of_diagnosis(session: &Session) -> EndCard {
     let assessment = Assessment::of(session);
-    let mut text = vec![assessment.result, assessment.cause];
+    let mut text = vec![assessment.result];
     text.extend(assessment.advice);
-    text.retain(|paragraph| !paragraph.is_empty());
     let replay = assessment.counterfactual.map(|fix| Choice {
         title: format!("Replay {}", fix.title()),
         detail: String::new(),
@@ -123,7 +124,10 @@ fn of_diagnosis(session: &Session) -> EndCard {
         evidence: Some(evidence),
         step: Step::Try(Box::new(fix)),
     });
-    card("result".to_owned(), text, choices.chain(replay).collect())
+    EndCard {
+        timeline: assessment.timeline,
+        ..card("result".to_owned(), text, choices.chain(replay).collect())
+    }
 }
 
 fn leaving(next: Option<&str>) -> Choice {

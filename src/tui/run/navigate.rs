@@ -65,7 +65,7 @@ impl Run {
         let scene = self.scene();
         let mut chains =
             triage::explain(question, self.session.simulation(), self.session.insight());
-        let link = |text| Link { at: None, text };
+        let link = |text| Link::new(None, text);
         match self.model.panes.focus {
             Pane::Partitions if chains.is_empty() => {
                 chains.extend(key_map::finding(&scene).map(|text| vec![link(text)]));
@@ -128,7 +128,7 @@ impl Run {
         what_if::offer(self, &chains, only);
         if chains.is_empty() {
             let text = format!("no ongoing fault found for {name}");
-            chains.push(vec![Link { at: None, text }]);
+            chains.push(vec![Link::new(None, text)]);
         }
         Some(PanesMsg::Sheet(format!("Why: {name}"), Sheet::Why(chains)))
     }

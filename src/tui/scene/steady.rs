@@ -113,6 +113,8 @@ impl Scene<'_> {
         self.shared.changes.get_or_init(|| {
             if self.is_secret() {
                 self.session.typed_changes()
+            } else if let Some(timeline) = &self.model.picture {
+                timeline.marked(self.session.all_changes())
             } else {
                 self.session.all_changes()
             }

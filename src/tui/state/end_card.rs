@@ -3,6 +3,7 @@
 
 use crate::experiment::effects::MeasuredChange;
 use crate::experiment::fix::Fix;
+use crate::report::timeline::Timeline;
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
 
@@ -22,6 +23,8 @@ pub(crate) struct EndCard {
     pub(crate) headline: String,
     /// Paragraphs about the run.
     pub(crate) text: Vec<String>,
+    /// It follows the first paragraph.
+    pub(crate) timeline: Timeline,
     /// At least one.
     pub(crate) choices: Vec<Choice>,
     pub(crate) selected: usize,

@@ -9,6 +9,7 @@ use crate::command::screen::Branch;
 use crate::command::screen::pane::Pane;
 use crate::command::screen::preset::Preset;
 use crate::command::screen::view::View;
+use crate::report::timeline::Timeline;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::state::checklist::Checklist;
@@ -75,6 +76,8 @@ pub struct Model {
     pub(crate) lesson: Option<Lesson>,
     /// Set in an automatic recording.
     pub(crate) demo: Option<Demo>,
+    /// Set for a picture, which names no keys. Its timeline is empty unless the run has actions.
+    pub(crate) picture: Option<Timeline>,
 }
 
 /// The band of captions.
@@ -152,6 +155,7 @@ impl Model {
             checklist: None,
             lesson: None,
             demo: None,
+            picture: None,
         }
     }
 

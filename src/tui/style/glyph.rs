@@ -34,6 +34,8 @@ pub(crate) struct Glyphs {
     pub now: &'static str,
     /// A fault, or another command, on a time axis.
     pub fault: &'static str,
+    /// A response to the incident on a time axis.
+    pub(crate) action: &'static str,
     /// The vertical line through a chart at a fault.
     pub(crate) fault_line: &'static str,
     /// A horizontal threshold in a chart.
@@ -106,6 +108,7 @@ pub(crate) const UNICODE: Glyphs = Glyphs {
     ahead: "─",
     now: "●",
     fault: "▼",
+    action: "●",
     fault_line: "┊",
     threshold: "╌",
     axis_corner: "└",
@@ -152,6 +155,7 @@ pub(crate) const ASCII: Glyphs = Glyphs {
     ahead: "-",
     now: "O",
     fault: "v",
+    action: "*",
     fault_line: ":",
     threshold: "-",
     axis_corner: "+",

@@ -9,7 +9,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::widgets::Widget;
 
-use crate::rehearsal::clock::Clock;
+use crate::text::clock::Clock;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

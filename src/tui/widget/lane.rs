@@ -7,7 +7,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use crate::insight::measurement::history::{Impact, Period};
+use crate::insight::measurement::impact::{Impact, Period};
 use crate::insight::observation::metrics::series::{Bucket, Series};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::zoom::TimeWindow;

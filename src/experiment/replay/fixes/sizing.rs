@@ -14,6 +14,8 @@ use crate::insight::observation::names;
 const STEP_MAX: u32 = 4 * FIRST_STEP;
 /// The factors above a buffer's peak use that are tried in turn. Samples can miss the peak.
 const BUFFER_MARGINS: [f64; 3] = [1.32, 2.0, 4.0];
+/// The most times that a setting is taken further.
+const STRENGTHENINGS_MAX: usize = 2;
 /// The most subjects that a fix is tried without.
 const SUBJECTS_MAX: usize = 8;
 /// Four times a capacity that is still the limit reduces the harm, or raises the throughput, by at
@@ -97,6 +99,19 @@ impl Replayer<'_> {
             });
             is_rising = next.is_some();
             best = next.unwrap_or(best);
+        }
+
+        // A setting that gains something, but not enough, may only be too timid.
+        for _ in 0..STRENGTHENINGS_MAX {
+            let gains = best.has_effect || best.score.improves_on(original, false);
+            let is_open = gains && !best.is_final() && best.verdict != FixVerdict::Untested;
+            let next = best.fix.stronger().filter(|_| is_open);
+            match next.and_then(|it| self.probe(problem, harm, it)) {
+                Some(next) if next.verdict != FixVerdict::Untested && next.rank() < best.rank() => {
+                    best = next
+                }
+                _ => break,
+            }
         }
         Some(self.checked_for_chance(harm, best))
     }

@@ -1,6 +1,6 @@
 //! Judges one fix against all harms of its problem, by comparing its replay with the original run.
 
-use super::{FixVerdict, Score, Trial};
+use super::{FixVerdict, Score, Trial, table};
 use crate::compact::SortedSet;
 use crate::experiment::effects;
 use crate::experiment::fix::Fix;
@@ -79,6 +79,7 @@ impl Replayer<'_> {
         let left = pair.share_left(harm);
         let victims = harm.whole().victims;
         pair.measure(&mut trial, &self.names_of(&victims));
+        trial.table = table::of(&trial.effects, [&before, &after], self.run);
         trial.has_effect = left <= EFFECT;
         trial.is_cure = pair.is_cure(harm, left);
         trial.score = Score {
@@ -109,7 +110,9 @@ impl Replayer<'_> {
             trial.score.unmet = after.unmet();
         }
 
-        trial.verdict = if !trial.has_effect {
+        trial.verdict = if pair.only_renames(harm) {
+            FixVerdict::NoEffect
+        } else if !trial.has_effect {
             let has_moved = trial
                 .effects
                 .iter()
@@ -223,7 +226,7 @@ impl Replayer<'_> {
             let mut unfixed = self
                 .outcomes
                 .iter()
-                .filter(|(it, _)| it.seed == 0 && it.overrides.is_empty());
+                .filter(|(it, _)| it.only_omits_faults());
             (!spec.may_describe_harm() || symptom.class() >= Class::Expectation)
                 && fails(after, index)
                 && !unfixed.any(|(_, it)| fails(it, index))
@@ -296,8 +299,6 @@ impl Pair<'_> {
         let findings = before.findings.iter();
         let relieved = findings.filter(|it| 2 * after.amount(it.symptom) <= it.amount);
         trial.relieved = relieved.map(|it| it.symptom).collect();
-        let late = problem.harms.iter().find(|it| it.symptom == Symptom::Late);
-        trial.longest_wait = late.and_then(|it| after.amounts.longest_wait(&producers(it)));
         let left = problem.harms.iter().filter(|it| self.leaves(it));
         trial.leaves = left.map(|it| (it.symptom, self.remainder(it))).collect();
     }
@@ -367,6 +368,23 @@ impl Pair<'_> {
             _ => left <= CURED,
         };
         is_little && !continues && self.share_undelivered(harm) <= CURED
+    }
+
+    /// Whether the records of refused calls now go unsent instead, and the client holds no more.
+    fn only_renames(self, harm: &ProblemHarm) -> bool {
+        let victims = producers(harm);
+        let [was, is] = [self.before, self.after].map(|it| {
+            [Measure::Acked, Measure::Unsettled]
+                .map(|measure| it.measures.sum_of(measure, &victims))
+        });
+        let slack = CURED * self.before.undelivered(&victims);
+        harm.symptom == Symptom::Records(Measure::Refused)
+            && self.remainder(harm) < harm.amount
+            && was
+                .iter()
+                .zip(is)
+                .all(|(was, is)| (is - was).abs() <= slack)
+            && 1.0 - CURED < self.share_undelivered(harm)
     }
 
     /// Whether a disk that was full is still filling up. After a rollback, that is a problem of

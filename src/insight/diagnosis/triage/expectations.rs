@@ -155,7 +155,7 @@ fn own_waits(breach: &Breach, simulation: &Simulation) -> Option<SymptomPart> {
     let text = why::own_waiting(producer, simulation)?;
     Some(SymptomPart {
         victims: vec![Subject::Producer(producer)],
-        cause: Explanation::default().after(Mechanism::Synchronous, Link { at: None, text }),
+        cause: Explanation::default().after(Mechanism::Synchronous, Link::new(None, text)),
         size: Size::FailsExpectation,
         ..SymptomPart::default()
     })
@@ -172,7 +172,7 @@ fn steady_wait(
     let service = names::service_of(simulation, producer);
     let because = |mechanism, text| SymptomPart {
         victims: vec![Subject::Producer(producer)],
-        cause: Explanation::default().after(mechanism, Link { at: None, text }),
+        cause: Explanation::default().after(mechanism, Link::new(None, text)),
         size: Size::FailsExpectation,
         ..SymptomPart::default()
     };

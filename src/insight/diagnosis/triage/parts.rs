@@ -237,10 +237,7 @@ fn of_warnings(
                     .iter()
                     .max_by_key(|it| it.last.since(it.first))
                     .unwrap_or_else(|| history.latest());
-                let link = Link {
-                    at: Some(longest.first),
-                    text: longest.text.to_string(),
-                };
+                let link = Link::new(Some(longest.first), longest.text.to_string());
                 cause = cause.after(Mechanism::Condition(kind, warning.subject), link);
             }
             // Whether its text has a total that has grown since it was explained.
@@ -252,7 +249,7 @@ fn of_warnings(
                 }
             };
             if has_total {
-                cause.restate(Mechanism::Condition(kind, warning.subject), &warning.text);
+                cause.sum_up(Mechanism::Condition(kind, warning.subject), &warning.text);
             }
             let amount = amounts.warnings[index].1;
             let is_minor = is_minor_warning(warning, amount, &cause, simulation, insight);

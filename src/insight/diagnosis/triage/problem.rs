@@ -22,8 +22,6 @@ const PARTS: u64 = 10;
 pub(crate) struct Problem {
     /// Never empty, with one for each symptom. The first describes the problem.
     pub(crate) harms: Vec<ProblemHarm>,
-    /// Statements on how the problem spread or ended, without a full stop.
-    pub(crate) notes: Vec<String>,
 }
 
 /// One problem's share of a symptom.
@@ -271,7 +269,6 @@ pub(super) fn group(findings: &[Finding], now: SimTime) -> Vec<Problem> {
                 }
                 _ => problems.push(Problem {
                     harms: vec![ProblemHarm::of(finding, index)],
-                    notes: Vec::new(),
                 }),
             }
         }

@@ -124,10 +124,7 @@ mod tests {
     const LAG: Symptom = Symptom::Warning(WarningKind::LagGrows);
 
     fn part(root: Mechanism) -> SymptomPart {
-        let link = Link {
-            at: None,
-            text: String::new(),
-        };
+        let link = Link::new(None, String::new());
         SymptomPart {
             cause: Explanation::default().after(root, link),
             ..SymptomPart::default()

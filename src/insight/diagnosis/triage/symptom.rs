@@ -92,6 +92,7 @@ impl Symptom {
                 | Kind::UnderMinIsr
                 | Kind::SkewedPartitions
                 | Kind::StickySkew
+                | Kind::UnusedPartitions
                 | Kind::Throttled
                 | Kind::ReassignmentStalled
                 | Kind::HandoverLossRisk => Class::Risk,
@@ -161,7 +162,9 @@ impl Symptom {
             Self::Unsent => Measure::Unsent,
             Self::Late => Measure::Late,
             Self::Backlogged => Measure::Backlogged,
-            Self::Warning(Kind::SkewedPartitions | Kind::StickySkew) => Measure::Skew,
+            Self::Warning(Kind::SkewedPartitions | Kind::StickySkew | Kind::UnusedPartitions) => {
+                Measure::Skew
+            }
             Self::Warning(Kind::SourceDuplicates) => Measure::Repeated,
             Self::Warning(Kind::SplitKeys | Kind::MixedHashing) => Measure::SplitKeys,
             Self::Warning(Kind::OutOfOrderReads) => Measure::OutOfOrder,

@@ -1,4 +1,5 @@
-//! Warning checks for partitioning: hot partitions, and producers that hash a key differently.
+//! Warning checks for partitioning: hot or unused partitions, and producers that hash a key
+//! differently.
 
 use std::borrow::Cow;
 use std::cell::LazyCell;
@@ -10,13 +11,50 @@ use crate::insight::measurement::skew::{self, sticky};
 use crate::insight::observation::message::Message;
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
 use crate::insight::observation::names;
-use crate::insight::observation::placing::{Placing, placers};
+use crate::insight::observation::placing::{Placer, Placing, placers};
+use crate::kafka::settings::PartitionerClass;
 use crate::sim::config::Call;
 use crate::sim::ids::{ProducerIndex, TopicIndex};
-use crate::sim::view::ProcessState;
+use crate::sim::view::{PartitionView, ProcessState};
 
 /// The maximum number of a writer's keys that are compared with another's.
 const COMPARED_KEYS_MAX: usize = 4_096;
+
+/// With fewer partitions, a few keys leave half of them unused by chance.
+const PARTITIONS_MIN: usize = 4;
+/// The records of each used partition from which the others are no longer about to get their turn.
+const RECORDS_MIN: u64 = 50;
+
+/// Half of the partitions get nothing, which leaves the others just below the limit for skew.
+pub(super) fn unused_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
+    let config = checkup.config();
+    let partitions = of_topic(checkup.partitions, topic);
+    let count = partitions.len();
+    let unused = partitions.iter().filter(|it| it.records_in == 0).count();
+    if count < PARTITIONS_MIN || 2 * unused < count || config.has_grown(topic, count as u32) {
+        return None;
+    }
+
+    // Any other partitioner reaches every available partition in time.
+    let is_fixed = |placer: Placer<'_>| match placer.current(checkup.simulation).placing {
+        Placing::Java(it) if it.class == PartitionerClass::RoundRobin => true,
+        Placing::Named(_) => false,
+        _ => placer.is_keyed(count as u32),
+    };
+    let is_settled =
+        |it: &PartitionView| it.leader.is_some() && !(1..RECORDS_MIN).contains(&it.records_in);
+    let holds = unused < count
+        && partitions.iter().all(is_settled)
+        && placers(config, topic).next().is_some()
+        && placers(config, topic).all(is_fixed)
+        && skewed_partitions(topic, checkup).is_none();
+    holds.then(|| {
+        let name = names::topic(config, topic);
+        Checked::Raised(Message::new(format!(
+            "{unused} of the {count} partitions of `{name}` get no records"
+        )))
+    })
+}
 
 /// One partition gets far more than its share.
 pub(super) fn skewed_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {

@@ -99,7 +99,7 @@ warnings! {
         check: Producer(waiting::metadata_blocked),
         summary: "producers are blocked on metadata",
         trigger: "`send()` has waited at least 1 s for metadata.",
-        remedies: [CreateTopic, KeepMetadata, LongerBlock],
+        remedies: [CreateTopic, KeepMetadata, LongerBlock, FailFast],
     }
     MetricLies {
         check: Producer(waiting::metric_lies),
@@ -487,5 +487,11 @@ warnings! {
         summary: "consumer groups have no coordinator",
         trigger: "A group's partition of `__consumer_offsets` has no leader.",
         remedies: [Replicate, RestoreBroker],
+    }
+    UnusedPartitions {
+        check: Topic(skew::unused_partitions),
+        summary: "topics have partitions that get no records",
+        trigger: "Half of a topic's partitions get no records, although no partition is hot.",
+        remedies: [DefaultPartitioner, DistinctKeys],
     }
 }

@@ -273,7 +273,7 @@ impl<'a> Context<'a> {
                 return Cause::Unknown;
             }
             let name = names::producer(self.config(), producer);
-            Cause::Root(Link::since(
+            Cause::remark(Link::since(
                 config.start,
                 format!("producer `{name}` starts"),
             ))

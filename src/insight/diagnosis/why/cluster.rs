@@ -134,7 +134,21 @@ impl Context<'_> {
         let cause = candidate.map_or(Cause::Unknown, |candidate| {
             self.last_outage(candidate, None)
         });
-        (Link { at, text }, cause)
+        let brief = self.counted(Health::Offline, "offline");
+        (
+            Link {
+                brief,
+                ..Link::new(at, text)
+            },
+            cause,
+        )
+    }
+
+    /// `4 partitions are offline`, if several have this health.
+    fn counted(self, health: Health, state: &str) -> Option<String> {
+        let views = self.insight.partitions().iter();
+        let partitions = views.filter(|it| Health::of(it) == health).count() as u64;
+        (partitions > 1).then(|| format!("{} are {state}", count(partitions, "partition")))
     }
 
     pub(super) fn deposed(self, partition: PartitionIndex, broker: BrokerIndex) -> (Link, Cause) {
@@ -168,7 +182,7 @@ impl Context<'_> {
                 | Fact::TailCut { partition: it, .. } if it == partition)
         });
         let text = format!("the end of the log of {name} was truncated");
-        (Link { at, text }, cause)
+        (Link::new(at, text), cause)
     }
 
     /// The latest cause that took a broker out of the cluster or cut it off from `leader`.
@@ -230,7 +244,14 @@ impl Context<'_> {
             }
             None => text,
         };
-        (Link { at, text }, self.lost_follower(&view))
+        let state = format!("under min.insync.replicas={}", view.min_isr);
+        let name = names::partition(self.config(), partition);
+        let brief = self.counted(Health::UnderMinIsr, &state);
+        let brief = brief.unwrap_or_else(|| format!("{name} is {state}"));
+        (
+            Link::new(at, text).briefly(brief),
+            self.lost_follower(&view),
+        )
     }
 
     pub(super) fn stalled(self, partition: PartitionIndex) -> (Link, Cause) {
@@ -279,16 +300,22 @@ impl Context<'_> {
             let text = format!("acks=all waits for the followers of {name}");
             return (Link::now(text), self.heaviest_load());
         };
+        let brief = format!(
+            "acks=all waits for broker {}",
+            names::broker(self.config(), follower)
+        );
         let text = format!(
-            "acks=all waits for broker {}, which is in the ISR but {} behind on {name}",
-            names::broker(self.config(), follower),
+            "{brief}, which is in the ISR but {} behind on {name}",
             count(
                 view.log_end_offset.saturating_sub(view.high_watermark),
                 "record"
             ),
         );
         let leader = view.leader.unwrap_or(follower);
-        (Link::now(text), self.replication_break(follower, leader))
+        (
+            Link::now(text).briefly(brief),
+            self.replication_break(follower, leader),
+        )
     }
 
     /// The cause that keeps a follower from its leader, or did so before it began to catch up.
@@ -369,18 +396,27 @@ impl Context<'_> {
             }
             cause => cause,
         };
-        (Link { at, text }, cause)
+        let brief = (state == BrokerState::Dead && !self.lacks_quorum()).then(|| {
+            let name = names::broker(self.config(), broker);
+            format!("broker {name} is down, but not yet fenced")
+        });
+        (
+            Link {
+                brief,
+                ..Link::new(at, text)
+            },
+            cause,
+        )
     }
 
     pub(super) fn disk_behind(self, broker: BrokerIndex) -> (Link, Cause) {
         let backlog = self.simulation.broker(broker).disk_backlog;
         let limit = self.simulation.disk_rate(broker);
         let takes = limit.map_or(String::new(), |it| format!(" (limited to {}/s)", bytes(it)));
-        let text = format!(
-            "broker {} has a disk write backlog of {} ms{takes}",
-            names::broker(self.config(), broker),
-            backlog.as_millis(),
-        );
+        let name = names::broker(self.config(), broker);
+        let millis = backlog.as_millis();
+        let text = format!("broker {name} has a disk write backlog of {millis} ms{takes}");
+        let brief = format!("the disk of broker {name} is saturated{takes}");
         // Without a configured limit, a backlog can only be left over from a fault.
         let is_limited = self.config().brokers[broker.index()].append_rate.is_some();
         let cause = match self.disk_rate_change(broker) {
@@ -398,7 +434,7 @@ impl Context<'_> {
                     copying.unwrap_or_else(|| self.heaviest_load())
                 }),
         };
-        (Link::now(text), cause)
+        (Link::now(text).briefly(brief), cause)
     }
 
     pub(super) fn slow_requests(self, broker: BrokerIndex) -> (Link, Cause) {
@@ -407,7 +443,7 @@ impl Context<'_> {
             names::broker(self.config(), broker),
             self.simulation.broker(broker).request_time.as_millis(),
         );
-        let setting = || Cause::Root(Link::now("the scenario sets that request-time".to_owned()));
+        let setting = || Cause::remark(Link::now("the scenario sets that request-time".to_owned()));
         (
             Link::now(text),
             self.slow_requests_command(broker).or_else(setting),

@@ -43,13 +43,7 @@ impl<'a> Context<'a> {
     pub(super) fn condition(self, condition: WarningKind, subject: Subject) -> (Link, Cause) {
         let definition = condition.definition();
         let (link, seen) = match condition.observe(subject, self.simulation) {
-            Some(Observed { at, message, seen }) => (
-                Link {
-                    at,
-                    text: message.text,
-                },
-                seen,
-            ),
+            Some(Observed { at, message, seen }) => (Link::new(at, message.text), seen),
             None => (Link::now(definition.summary.to_owned()), None),
         };
         let cause = match (condition, subject) {

@@ -217,7 +217,7 @@ impl<'a> Context<'a> {
             let name = names::broker(self.config(), leader);
             let [load, bandwidth] = [load, bandwidth].map(number::bytes);
             let text = format!(
-                "its link to broker {name} carries {bandwidth}/s, but {load}/s are written"
+                "the group's link to broker {name} carries {bandwidth}/s, but {load}/s are written"
             );
             Cause::Via(
                 Mechanism::LinkSaturated,
@@ -239,7 +239,7 @@ impl<'a> Context<'a> {
             && views
                 .all(|it| it.application == LoopState::Polling && it.stage == MemberStage::Stable);
         let text = format!(
-            "its consumers wait for their fetches (max.partition.fetch.bytes={})",
+            "the consumers wait for their fetches (max.partition.fetch.bytes={})",
             member.settings.fetch.max_partition_bytes
         );
         let mut links = self
@@ -314,11 +314,9 @@ impl<'a> Context<'a> {
             "{held}: transaction `{shown}` is in state {}",
             id.state.name()
         );
-        let link = Link {
-            at: id.started,
-            text,
-        };
-        (link, self.owner_of(id))
+        let link = Link::new(id.started, text);
+        let brief = format!("read_committed consumers wait for transaction `{shown}`");
+        (link.briefly(brief), self.owner_of(id))
     }
 
     /// A hanging transaction, and the delay that let its batch arrive after its marker.
@@ -392,7 +390,7 @@ impl<'a> Context<'a> {
                     .started
                     .is_some_and(|it| self.simulation.now() <= it + span)
             {
-                let text = format!("its producer commits only every {}", number::span(span));
+                let text = format!("the producer commits only every {}", number::span(span));
                 return Cause::Root(Link::now(text));
             }
         }
@@ -400,11 +398,31 @@ impl<'a> Context<'a> {
             return Cause::Unknown;
         };
         let due = started + SimSpan::from_millis(id.timeout_ms);
-        Cause::Root(Link::now(format!(
+        let text = format!(
             "its producer has not committed or aborted; it times out at {:.1} s \
              (transaction.timeout.ms)",
             due.as_seconds()
-        )))
+        );
+        let shown = names::shown(&id.transactional_id);
+        let brief = format!("the producer keeps transaction `{shown}` open");
+        Cause::Root(Link::now(text).briefly(brief))
+    }
+
+    fn missing_state_log(self) -> Option<Cause> {
+        let brokers = &self.config().brokers;
+        let factor = brokers
+            .first()?
+            .settings
+            .transactions
+            .state_log_replication_factor;
+        (brokers.len() < factor.into()).then(|| {
+            let text = format!(
+                "__transaction_state cannot be created: it needs {factor} replicas, and the cluster \
+                 has {}",
+                count(brokers.len() as u64, "broker")
+            );
+            Cause::setting(Mechanism::NoStateLog, text)
+        })
     }
 
     pub(super) fn coordinator(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -420,7 +438,9 @@ impl<'a> Context<'a> {
         });
         let Some((view, coordinator)) = known.and_then(|id| Some((id, id.coordinator?))) else {
             let text = format!("the coordinator of `{shown}` is unavailable");
-            let cause = obstacle
+            let cause = self
+                .missing_state_log()
+                .or(obstacle)
                 .unwrap_or_else(|| self.held_request(producer, None))
                 .or_else(|| {
                     self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))

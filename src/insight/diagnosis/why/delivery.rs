@@ -205,7 +205,7 @@ impl Context<'_> {
         let is_ready = connection.is_some_and(|it| it.state == ConnectionState::Ready);
         let at = (!is_ready).then(|| self.last(is_it)).flatten();
         (
-            Link { at, text },
+            Link::new(at, text),
             self.at_broker(Some(producer), broker, obstacle),
         )
     }

@@ -55,13 +55,6 @@ impl Explanation {
         })
     }
 
-    /// The link nearest to the root that says more than that there is a load.
-    pub(crate) fn key_link(&self) -> Option<&Link> {
-        let mut all = self.notable();
-        let (link, _) = all.rfind(|(_, it)| !matches!(it, Mechanism::Overload(_)))?;
-        Some(link)
-    }
-
     /// The mechanisms that characterize the chain, from the direct cause to the root.
     pub(crate) fn mechanisms(&self) -> impl DoubleEndedIterator<Item = Mechanism> {
         self.mechanisms
@@ -124,7 +117,11 @@ impl Explanation {
         Self {
             chain: self.chain[..length]
                 .iter()
-                .map(|it| Link::now(it.text.clone()))
+                .map(|it| Link {
+                    at: None,
+                    seen: None,
+                    ..it.clone()
+                })
                 .collect(),
             mechanisms: self.mechanisms[..length].into(),
             ..Self::default()
@@ -133,9 +130,26 @@ impl Explanation {
 
     /// Replaces the text of the first link with this kind of mechanism.
     pub(crate) fn restate(&mut self, mechanism: Mechanism, text: &str) {
-        if let Some(index) = self.mechanisms.iter().position(|it| it.is_like(mechanism)) {
-            text.clone_into(&mut Arc::make_mut(&mut self.chain)[index].text);
+        if let Some(link) = self.link_mut(mechanism) {
+            text.clone_into(&mut link.text);
+            link.brief = None;
         }
+    }
+
+    /// [`Explanation::restate`] with a total of the whole run, which did not hold at its time.
+    pub(crate) fn sum_up(&mut self, mechanism: Mechanism, text: &str) {
+        if let Some(link) = self.link_mut(mechanism) {
+            let first = std::mem::replace(&mut link.text, text.to_owned());
+            link.brief.get_or_insert(first);
+        }
+    }
+
+    fn link_mut(&mut self, mechanism: Mechanism) -> Option<&mut Link> {
+        let index = self
+            .mechanisms
+            .iter()
+            .position(|it| it.is_like(mechanism))?;
+        Arc::make_mut(&mut self.chain).get_mut(index)
     }
 
     /// The chain with other links between its first refuted one and its command. A link that only

@@ -17,10 +17,10 @@ impl Context<'_> {
     pub(super) fn rebalances(self, group: GroupIndex) -> (Link, Cause) {
         let name = names::group(self.config(), group);
         let generation = self.simulation.group(group).generation;
-        let link = Link {
-            at: self.last(|it| matches!(it, Fact::GroupStable { group: of, .. } if *of == group)),
-            text: format!("group `{name}` keeps rebalancing, and is in generation {generation}"),
-        };
+        let link = Link::new(
+            self.last(|it| matches!(it, Fact::GroupStable { group: of, .. } if *of == group)),
+            format!("group `{name}` keeps rebalancing, and is in generation {generation}"),
+        );
         (link, Cause::Effect(Effect::Restarts(group)))
     }
 
@@ -57,7 +57,7 @@ impl Context<'_> {
                 format!("a rebalance of `{name}` waits for a member to process its last poll()");
             let slowed = self.rate_change(|peer| peer == Peer::Group(group));
             let cause = slowed.or_else(|| self.member_change(group));
-            return Cause::Via(Mechanism::LongPoll, Link { at, text }, Box::new(cause));
+            return Cause::Via(Mechanism::LongPoll, Link::new(at, text), Box::new(cause));
         }
 
         let text = format!(
@@ -66,7 +66,7 @@ impl Context<'_> {
         );
         Cause::Via(
             Mechanism::Condition(WarningKind::RebalanceStalls, Subject::Group(group)),
-            Link { at, text },
+            Link::new(at, text),
             Box::new(self.member_change(group)),
         )
     }
@@ -85,7 +85,7 @@ impl Context<'_> {
         let member = self.simulation.members_of(view.index).next()?;
 
         let text = format!(
-            "its consumers have not noticed {} of `{}` (metadata.max.age.ms={})",
+            "the consumers have not noticed {} of `{}` (metadata.max.age.ms={})",
             count(unassigned.count() as u64, "new partition"),
             names::topic(config, topic),
             config.consumers[member.index()]
@@ -163,10 +163,7 @@ impl Context<'_> {
             .evidence
             .poll_timeouts
             .recent(group, self.simulation)?;
-        Some(Link {
-            at: timeout.at,
-            text: timeout.message.text,
-        })
+        Some(Link::new(timeout.at, timeout.message.text))
     }
 
     /// A member whose process is gone, and whose partitions wait for its session to expire.
@@ -199,14 +196,14 @@ impl Context<'_> {
 
     pub(super) fn source_duplicates(self, group: GroupIndex) -> (Link, Cause) {
         let totals = self.simulation.source_totals(group);
-        let link = Link {
-            at: totals.and_then(|it| it.last_duplicate),
-            text: format!(
+        let link = Link::new(
+            totals.and_then(|it| it.last_duplicate),
+            format!(
                 "group `{}` sent {} again",
                 names::group(self.config(), group),
                 count(totals.map_or(0, |it| it.duplicates), "source record"),
             ),
-        };
+        );
         (link, Cause::Effect(Effect::SourceRewound(group)))
     }
 
@@ -221,10 +218,10 @@ impl Context<'_> {
             _ => false,
         });
         if matches!(&reset, Cause::Command(by) if Some(by.at) >= interruption.map(|it| it.at)) {
-            return (Link::now("its committed offsets moved back".into()), reset);
+            return (Link::now("the committed offsets moved back".into()), reset);
         }
         let Some(interruption) = interruption else {
-            let text = "its partitions moved before their offsets were committed";
+            let text = "partitions moved before their offsets were committed";
             return (Link::now(text.into()), Cause::Unknown);
         };
         let producer = interruption.producer;

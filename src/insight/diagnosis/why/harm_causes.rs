@@ -25,6 +25,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// More than the headers of a batch and of its only record.
 const OVERHEAD_BYTES: u32 = 128;
+/// The header of a batch, and the least that its only record adds.
+const OVERHEAD_BYTES_MIN: u32 = 70;
 /// A late request has been written within this time of its arrival.
 const LATE_WRITE: SimSpan = SimSpan::from_seconds(1);
 
@@ -122,8 +124,9 @@ impl Context<'_> {
         if let Some(java) = self.simulation.client_settings(producer).java()
             && matches!(incident.harm, Harm::Refused(_))
         {
-            let text = format!("send() gave up after max.block.ms={}", java.max_block_ms);
-            return cause.after(Mechanism::Reason, Link::now(text));
+            let limit = format!("max.block.ms={}", java.max_block_ms);
+            let link = Link::now(format!("send() gave up after {limit}"));
+            return cause.after(Mechanism::Reason, link.briefly(limit + " has passed"));
         }
         match self.expiry(producer) {
             Some(link)
@@ -177,9 +180,8 @@ impl Context<'_> {
             _ => String::new(),
         };
         let limit = limit.as_millis();
-        Some(Link::now(format!(
-            "no acknowledgement came in time ({key}={limit}){requests}"
-        )))
+        let text = format!("no acknowledgement came in time ({key}={limit}){requests}");
+        Some(Link::now(text).briefly(format!("{key}={limit} has passed")))
     }
 
     fn retriable(
@@ -250,7 +252,7 @@ impl Context<'_> {
                     .map_or(batch_size, |_| 0)
                     .max(largest + OVERHEAD_BYTES);
                 let cause = self.topic_change(topic, keys, limit < needed);
-                if (1..limit).contains(&largest) && limit < batch_size {
+                if largest > 0 && largest + OVERHEAD_BYTES_MIN <= limit && limit < batch_size {
                     let text =
                         format!("{text}, which each record fits, but batch.size={batch_size}");
                     return Some(
@@ -455,7 +457,7 @@ impl Context<'_> {
         };
         let held = |cause: Explanation| match evidence.recent_delay(now) {
             Some(delay) if !delay.ends_like(&cause) => {
-                let text = "it still held the records that an earlier fault had delayed";
+                let text = "the process still held the records that an earlier fault had delayed";
                 cause.after(Mechanism::HeldRecords, Link::now(text.to_owned()))
             }
             _ => cause,

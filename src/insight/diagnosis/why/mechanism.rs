@@ -60,6 +60,8 @@ pub(crate) enum Mechanism {
     /// A replaced instance has fenced its successor.
     Refencing,
     TimeoutAboveCap,
+    /// There are too few brokers to create `__transaction_state`.
+    NoStateLog,
     Hanging,
     SlowConsumers,
     /// Consumers wait for fetches that carry too little.
@@ -82,7 +84,11 @@ impl Mechanism {
         match self {
             Self::Detail | Self::Reason | Self::Intended => &[],
             Self::Condition(kind, _) => kind.definition().remedies,
-            Self::Stopped => &[Remedy::ShorterTransactions, Remedy::RestoreProcess],
+            Self::Stopped => &[
+                Remedy::ReuseTransactionalId,
+                Remedy::ShorterTransactions,
+                Remedy::RestoreProcess,
+            ],
             Self::RetriesSpent => &[Remedy::Retry],
             Self::Unanswered => &[Remedy::ShorterRequests],
             Self::Failover => &[Remedy::ControlledShutdown, Remedy::FasterFailover],
@@ -127,6 +133,7 @@ impl Mechanism {
             Self::SharedId => &[Remedy::UniqueTransactionalId],
             Self::Refencing => &[Remedy::ExitWhenFenced],
             Self::TimeoutAboveCap => &[Remedy::AllowTransactionTimeout],
+            Self::NoStateLog => &[Remedy::SmallerStateLog],
             Self::Hanging => &[
                 Remedy::VerifyTransactions,
                 Remedy::Replicate,
@@ -140,7 +147,7 @@ impl Mechanism {
             Self::SmallFetches => &[Remedy::LargerFetches],
             Self::LongPoll => &[Remedy::ShorterPolls],
             Self::CommitInterval => &[Remedy::CommitOffsetsSooner],
-            Self::Partitioner => &[Remedy::AdaptivePartitioner],
+            Self::Partitioner => &[Remedy::DefaultPartitioner, Remedy::AdaptivePartitioner],
             Self::AbsentMember => &[Remedy::ShorterSession],
             Self::StaleMetadata => &[Remedy::FindNewPartitions],
         }

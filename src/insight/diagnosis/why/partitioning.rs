@@ -69,7 +69,7 @@ impl Context<'_> {
             / total.max(1) as f64
     }
 
-    fn round_robin(self, topic: TopicIndex) -> Cause {
+    pub(super) fn round_robin(self, topic: TopicIndex) -> Cause {
         let mut clients = placers(self.config(), topic)
             .filter_map(|it| self.simulation.client_settings(it.producer).java());
         let client = clients.find(|it| {
@@ -128,13 +128,16 @@ impl Context<'_> {
             skew::Cause::Hashing => self.mixed_hashing(topic),
             _ => self.rate_change(is_concentrated),
         };
-        // The skew may be more recent than the counts of the keys.
-        let period = if matches!(reason.cause, skew::Cause::HotKey { .. }) {
-            " so far"
-        } else {
-            ""
+        let link = match &reason.cause {
+            // The skew may be more recent than the counts of the keys.
+            skew::Cause::HotKey { key, .. } => {
+                let name = names::partition(self.config(), partition);
+                let brief = format!("the hot key {key} goes to {name}");
+                Link::now(reason.text + " so far").briefly(brief)
+            }
+            _ => Link::now(reason.text),
         };
-        (Link::now(reason.text + period), cause)
+        (link, cause)
     }
 
     fn mixed_hashing(self, topic: TopicIndex) -> Cause {
@@ -153,7 +156,7 @@ impl Context<'_> {
             .or_else(|| self.mixed_hashing(topic))
             .or_else(|| self.partitioner_change(topic))
             .or_else(|| {
-                let text = "its producers do not choose the partition by the key alone";
+                let text = "the producers do not choose the partition by the key alone";
                 Cause::Root(Link::now(text.to_owned()))
             })
     }

@@ -111,7 +111,7 @@ impl<'a> Context<'a> {
         let exhausted = Fact::PoolExhausted { producer };
         let at = self.last(|fact| *fact == exhausted);
         (
-            Link { at, text },
+            Link::new(at, text),
             Cause::Effect(Effect::Unfinished(producer)),
         )
     }
@@ -147,7 +147,7 @@ impl<'a> Context<'a> {
         let age = view.oldest_age();
         let at =
             age.map(|age| SimTime::from_nanos(self.simulation.now().as_nanos() - age.as_nanos()));
-        (Link { at, text }, self.first_obstacle(&view))
+        (Link::new(at, text), self.first_obstacle(&view))
     }
 
     pub(super) fn no_metadata(self, producer: ProducerIndex) -> (Link, Cause) {
@@ -175,12 +175,16 @@ impl<'a> Context<'a> {
             ),
             None => format!("`{name}` has no metadata for its topics"),
         };
+        let brief = forgot.map(|_| format!("`{name}` reaches no broker, and drops its metadata"));
         let at = forgot.or_else(|| view.longest_wait().map(|(_, since)| since));
         let cause = self.producer_condition(producer).unwrap_or_else(|| {
             self.obstacle_cause(producer, &obstacle::of_metadata(producer, self.simulation))
         });
         (
-            Link { at, text },
+            Link {
+                brief,
+                ..Link::new(at, text)
+            },
             cause.or_else(|| self.aftermath(producer)),
         )
     }

@@ -62,10 +62,10 @@ impl<'a> Context<'a> {
             Some(acked) => {
                 format!("{target}; {acked:.0} records were acknowledged in the last second")
             }
-            None => target,
+            None => target.clone(),
         };
         let change = self.load_changes(producer).find(|it| it.is_fault);
-        (Link::now(text), attribute_to(change))
+        (Link::now(text).briefly(target), attribute_to(change))
     }
 
     fn instances(self, producer: ProducerIndex) -> usize {

@@ -110,6 +110,7 @@ impl<'a> Context<'a> {
             warning.map_or_else(Default::default, |it| (it.text.clone(), it.first));
         let cause = match (subject, kind) {
             (Subject::Topic(it), Kind::SplitKeys) => self.keys_moved(it),
+            (Subject::Topic(it), Kind::UnusedPartitions) => self.round_robin(it),
             (Subject::Topic(it), Kind::MixedHashing) => self.partitioner_change(it),
             (Subject::Group(it), Kind::OutOfOrderReads) => {
                 let first = self

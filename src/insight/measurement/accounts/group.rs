@@ -1,17 +1,23 @@
 //! A consumer group's account: its lag and backlog over all the partitions that it should read.
 
+use super::thresholds::WAIT_COST;
 use super::waits::{Readable, Waits};
 use crate::compact::SortedMap;
 use crate::insight::measurement::curve::Curve;
+use crate::insight::measurement::impact::Periods;
 use crate::insight::observation::metrics::reading::GroupLags;
+use crate::insight::observation::transaction_history::routine_wait;
 use crate::kafka::settings::{ConsumerSettings, IsolationLevel, OffsetReset};
 use crate::sim::Simulation;
+use crate::sim::config::Config;
 use crate::sim::ids::{GroupIndex, PartitionIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{ConsumerView, GroupPartitionView, GroupView, LoopState, ProcessState};
 
 /// The longest start-up. A first rebalance takes 3 s, or 6 s with several members.
 const JOIN_TIME: SimSpan = SimSpan::from_seconds(10);
+/// A group has caught up with less than this many seconds of its traffic unread.
+const CAUGHT_UP: f32 = 1.0;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct GroupAccount {
@@ -27,6 +33,9 @@ pub(crate) struct GroupAccount {
     pub(crate) joined_at: Option<SimTime>,
     /// Measured after start-up, if its members are simulated.
     pub(crate) waits: Waits,
+    /// When it was behind, to the second.
+    pub(crate) trouble: Periods,
+    is_behind: bool,
     started_at: Option<SimTime>,
     /// The high watermarks at that time that were above zero.
     start_offsets: SortedMap<PartitionIndex, u64>,
@@ -142,6 +151,30 @@ impl GroupAccount {
             self.read_waits(view, members, simulation);
         }
         self.backlog.push(backlog as f32, written);
+        if now.as_millis().is_multiple_of(1_000) {
+            self.follow_trouble(simulation);
+        }
+    }
+
+    /// Its backlog in seconds of its own traffic, less the time that a routine transaction keeps
+    /// records from being read.
+    pub(crate) fn seconds_behind(&self, config: &Config) -> f32 {
+        let seconds = self.backlog.last() / self.backlog.notable_level();
+        if seconds > CAUGHT_UP && config.is_transactional() {
+            return seconds - routine_wait(config).as_seconds() as f32;
+        }
+        seconds
+    }
+
+    /// A group is behind from a stall or a costly backlog on, until it has caught up.
+    fn follow_trouble(&mut self, simulation: &Simulation) {
+        let now = simulation.now();
+        let limit = if self.is_behind { CAUGHT_UP } else { WAIT_COST };
+        self.is_behind = self.waits.stall.is_some_and(|it| it.until == now)
+            || (self.backlog.last() > 0.0 && limit <= self.seconds_behind(simulation.config()));
+        if self.is_behind {
+            self.trouble.note_trouble(now);
+        }
     }
 
     /// Reads only the lag, at the end of a run that lies between two readings.

@@ -1,11 +1,11 @@
 //! The history of consumer groups: the records that they have yet to process, including those that
 //! a broker does not yet let them read.
 
-use super::impact::{Impact, Point};
 use super::{RECENT, Sources};
 use crate::insight::measurement::accounts::GroupAccount;
 use crate::insight::measurement::accounts::thresholds::{STALL, WAIT_COST, WAIT_PROBLEM};
-use crate::insight::observation::transaction_history::{Activity, routine_wait};
+use crate::insight::measurement::impact::{Impact, Point};
+use crate::insight::observation::transaction_history::Activity;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::{GroupView, PartitionView};
@@ -84,8 +84,6 @@ fn waits_for_transaction(view: &GroupView, sources: Sources<'_>) -> bool {
         && config.reads_committed(view.index)
 }
 
-/// Judges a group's backlog in seconds of its own traffic, less the time that a routine transaction
-/// keeps records from being read.
 fn backlog_impact(account: &GroupAccount, sources: Sources<'_>) -> Impact {
     let simulation = sources.accounts.simulation;
     let stall = account.waits.stall;
@@ -95,16 +93,11 @@ fn backlog_impact(account: &GroupAccount, sources: Sources<'_>) -> Impact {
         return Impact::Problem.when(is_stalled);
     }
 
-    let seconds = backlog.last() / backlog.notable_level();
-    let is_rising = seconds > 1.0 && backlog.rise(sources.calm, 1.0).is_some();
-    let config = simulation.config();
-    let routine = if config.is_transactional() {
-        routine_wait(config).as_seconds() as f32
-    } else {
-        0.0
-    };
+    let is_rising =
+        backlog.notable_level() < backlog.last() && backlog.rise(sources.calm, 1.0).is_some();
+    let seconds = account.seconds_behind(simulation.config());
     Impact::of(
-        is_stalled || is_rising || WAIT_PROBLEM + routine <= seconds,
-        WAIT_COST + routine <= seconds,
+        is_stalled || is_rising || WAIT_PROBLEM <= seconds,
+        WAIT_COST <= seconds,
     )
 }

@@ -1,9 +1,9 @@
 //! The history of partitions: when they were unavailable, and when their records were delayed or
 //! harmed. A partition that was always healthy takes no memory.
 
-use super::impact::{Impact, Periods, Tick};
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::measurement::accounts::{Accounts, PartitionAccount};
+use crate::insight::measurement::impact::{Impact, Periods, Tick};
 use crate::insight::measurement::skew::load::TopicLoad;
 use crate::insight::observation::ledger::Tally;
 use crate::insight::observation::metrics::reading::of_topic;

@@ -1,8 +1,8 @@
 //! The history of one producer: its buffer's fill, and when its records were delayed or harmed.
 
-use super::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::measurement::accounts::thresholds::{FILL_COST, STALL, is_remarkable};
 use crate::insight::measurement::accounts::{Accounts, ProducerAccount};
+use crate::insight::measurement::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::observation::metrics::latency::windowed::Period;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};

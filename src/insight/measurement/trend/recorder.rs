@@ -4,8 +4,10 @@ use std::sync::Arc;
 
 use super::keys::KeyMoves;
 use crate::compact::SortedMap;
+use crate::insight::measurement::accounts::thresholds::STALL;
 use crate::insight::measurement::accounts::{GroupAccount, PartitionAccount, READING_INTERVAL};
 use crate::insight::measurement::curve::Curve;
+use crate::insight::measurement::impact::Periods;
 use crate::insight::observation::ledger::Ledger;
 use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
 use crate::insight::observation::names;
@@ -34,6 +36,10 @@ pub(crate) struct ProducerCurves {
     pub(crate) peak: Buffered,
     /// The last sample before which a record was acknowledged.
     pub(crate) last_ack: SimTime,
+    /// When its records were late, failed or went unsent.
+    pub(crate) trouble: Periods,
+    /// Its records that had failed or gone unsent by the last reading.
+    missed: u64,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
     /// The index of its service in [`Curves::latencies`].
@@ -206,6 +212,13 @@ impl Curves {
             let backlog = account.under_way + account.tally.unconfirmed + unsent.total()
                 - curves.skipped_before.min(unsent.missed());
             curves.backlog.push(backlog as f32, sent + unsent.total());
+
+            let tally = account.tally;
+            let stalled = unsent.missed().saturating_sub(unsent.excusable());
+            let missed = tally.failed() + tally.refused + tally.abandoned() + stalled;
+            if std::mem::replace(&mut curves.missed, missed) < missed {
+                curves.trouble.note_trouble(simulation.now());
+            }
         }
     }
 
@@ -227,9 +240,16 @@ impl Curves {
                 .fill
                 .push(view.fill().0 as f32, view.totals.records_acked);
 
-            let millis = latencies
-                .producer(producer)
-                .and_then(|it| it.slowest.as_ref()?.last());
+            // Without a rate limit, records are late even while the producer gets on.
+            let now = simulation.now();
+            let latency = latencies.producer(producer);
+            if latency.is_some_and(|it| it.last_late == Some(now))
+                && (!simulation.is_unpaced(producer) || STALL < now.since(curves.last_ack))
+            {
+                curves.trouble.note_trouble(now);
+            }
+
+            let millis = latency.and_then(|it| it.slowest.as_ref()?.last());
             slowest.resize(slowest.len().max(curves.service + 1), 0.0);
             slowest[curves.service] = slowest[curves.service].max(millis.unwrap_or(0.0));
         }

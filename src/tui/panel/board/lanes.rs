@@ -8,7 +8,7 @@ use super::BoardPane;
 use super::columns::{Cell, axis, is_high};
 use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
-use crate::insight::measurement::history::Impact;
+use crate::insight::measurement::impact::Impact;
 use crate::insight::observation::overview::board::{BoardMetric, Table};
 use crate::text::number;
 use crate::tui::panel::Panel;

@@ -9,7 +9,8 @@ use super::{
 };
 use crate::command::screen::pane::Pane;
 use crate::insight::measurement::accounts::thresholds::FILL_COST;
-use crate::insight::measurement::history::{History, Impact, Periods, Track};
+use crate::insight::measurement::history::History;
+use crate::insight::measurement::impact::{Impact, Periods, Track};
 use crate::insight::measurement::pipeline::Pipeline;
 use crate::insight::observation::events::message;
 use crate::insight::observation::metrics::series::{Bucket, Series};

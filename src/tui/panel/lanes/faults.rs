@@ -136,7 +136,12 @@ fn spans(
             spans.push((x, styled(label, change)));
         }
         if scene.window().from <= change.from {
-            spans.push((span.start, styled(glyphs.fault.to_owned(), change)));
+            let mark = if change.is_action {
+                glyphs.action
+            } else {
+                glyphs.fault
+            };
+            spans.push((span.start, styled(mark.to_owned(), change)));
         }
     }
     spans

@@ -9,7 +9,7 @@ use super::Space;
 use super::buffer::percent;
 use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
-use crate::insight::measurement::history::Impact;
+use crate::insight::measurement::impact::Impact;
 use crate::insight::measurement::obstacle::{Obstacle, Route, connection};
 use crate::insight::measurement::pipeline::Pipeline;
 use crate::insight::observation::events::message::count;

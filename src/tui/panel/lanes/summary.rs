@@ -18,7 +18,8 @@ use super::{
     moment, push_right,
 };
 use crate::compact::Sort;
-use crate::insight::measurement::history::{History, Impact, Track};
+use crate::insight::measurement::history::History;
+use crate::insight::measurement::impact::{Impact, Track};
 use crate::insight::run_summary::RowKind;
 use crate::sim::config::TopicConfig;
 use crate::sim::time::SimTime;

@@ -77,7 +77,7 @@ pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
         }
     }
 
-    if scene.demo().is_some() {
+    if !scene.has_keys() {
         line = Line::default();
     }
     let x = border.width.saturating_sub(line.width() as u16);

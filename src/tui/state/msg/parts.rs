@@ -1,5 +1,6 @@
 //! The messages for one part of the screen each. A module of `update` applies each kind.
 
+use crate::report::timeline::Timeline;
 use crate::runbook::Runbook;
 use crate::tui::state::checklist::Attempt;
 use crate::tui::state::console::Kind;
@@ -176,6 +177,8 @@ pub(crate) enum FrontEndMsg {
     /// Show hints on the main keys while the run plays.
     Hints,
     Demo(Box<Demo>),
+    /// Draw a picture, with this timeline.
+    Picture(Timeline),
     /// Show the effects of a demo's change.
     Effects(Vec<MeasuredChange>),
     /// Do not pause at marks, because a script has its own pauses or nobody could resume.

@@ -38,6 +38,7 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::WallClock => model.playback.time = TimeSource::WallClock,
         FrontEndMsg::Tour => tour::begin(model),
         FrontEndMsg::Hints => model.footer.shows_hints = true,
+        FrontEndMsg::Picture(timeline) => model.picture = Some(timeline),
         FrontEndMsg::Demo(demo) => model.demo = Some(*demo),
         FrontEndMsg::Effects(effects) => {
             if let Some(demo) = &mut model.demo {

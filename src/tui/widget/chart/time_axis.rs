@@ -4,8 +4,8 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::rehearsal::clock::Clock;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::text::clock::Clock;
 use crate::text::number;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;

@@ -34,10 +34,7 @@ enum Root {
 
 fn part(victim: Subject, root: Root) -> SymptomPart {
     let broker = |second: u64| BrokerIndex(second as _);
-    let link = Link {
-        at: None,
-        text: String::new(),
-    };
+    let link = Link::new(None, String::new());
     let command =
         |second, command| Explanation::of_step(SimTime::from_millis(1_000 * second), command);
     let cause = match root {

@@ -5,7 +5,8 @@ use std::cmp::Reverse;
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::measurement::accounts::ProducerAccount;
-use crate::insight::measurement::history::{History, Impact};
+use crate::insight::measurement::history::History;
+use crate::insight::measurement::impact::Impact;
 use crate::text::number;
 use crate::tui::scene::Scene;
 

@@ -4,7 +4,7 @@ use super::harms::Harms;
 use super::{Reader, Row};
 use crate::insight::measurement::accounts::thresholds::{STALL, WAIT_COST};
 use crate::insight::measurement::accounts::{Health, simulated};
-use crate::insight::measurement::history::{Impact, Point, Track};
+use crate::insight::measurement::impact::{Impact, Point, Track};
 use crate::insight::observation::load_scale::scheduled_rate;
 use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::names;

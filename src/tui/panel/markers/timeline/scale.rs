@@ -6,8 +6,8 @@ use ratatui::layout::Rect;
 
 use super::strip::{Bins, Detail, Strip};
 use crate::compact::Sort;
-use crate::rehearsal::clock::Clock;
 use crate::sim::time::SimTime;
+use crate::text::clock::Clock;
 use crate::text::number;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;

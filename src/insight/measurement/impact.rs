@@ -7,6 +7,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// Beyond this many periods, the two that together are shortest become one.
 const PERIODS_MAX: usize = 128;
+/// A shorter pause in a client's trouble is no recovery.
+pub(crate) const RECOVERY: SimSpan = SimSpan::from_seconds(10);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Impact {
@@ -58,6 +60,15 @@ pub(super) struct Tick {
 }
 
 impl Periods {
+    /// Notes that a client is in trouble now. It has recovered only after [`RECOVERY`] without any.
+    pub(super) fn note_trouble(&mut self, now: SimTime) {
+        let tick = Tick {
+            now,
+            sample: RECOVERY,
+        };
+        self.note(tick, Impact::Problem);
+    }
+
     pub(super) fn note(&mut self, tick: Tick, impact: Impact) {
         if impact == Impact::None {
             return;

@@ -1,4 +1,4 @@
-//! Formats a rehearsal's times as the time of day, like logs, or as seconds since the start.
+//! Formats a run's times as the time of day, like logs, or as seconds since the start.
 
 use crate::sim::time::SimTime;
 use crate::text::number;
@@ -14,6 +14,20 @@ impl Clock {
             return format!("{seconds:.1} s");
         };
         number::time_of_day(start + (seconds * 1e6).round() as i64 / 1_000)
+    }
+
+    /// [`Clock::show`] for a simulated time.
+    pub(crate) fn at(self, at: SimTime) -> String {
+        self.show(at.as_seconds())
+    }
+
+    /// [`Clock::show`] to the millisecond.
+    pub(crate) fn precise(self, seconds: f64) -> String {
+        let Some(start) = self.0 else {
+            return format!("{seconds:.3} s");
+        };
+        let millis = start + (seconds * 1e3).round() as i64;
+        format!("{}.{:03}", number::time_of_day(millis), millis % 1_000)
     }
 
     /// `HH:MM:SS` in UTC, or `12.500s`.

@@ -1,0 +1,234 @@
+//! Measures what each action saved. The run is replayed with no action, then with the first, then
+//! with the first two, and so on, and an action's effect is the difference to the replay before.
+//! All faults stay.
+//!
+//! Leaving out one action at a time would credit neither of two that each end the outage.
+
+mod find;
+
+use std::rc::Rc;
+
+use super::outcome::ReplayOutcome;
+use super::problem::TestedProblem;
+use super::toll::{Effect, Scale};
+use super::{ESSENTIAL_EVENTS, Replayer, Variation};
+use crate::compact::{Sort, push_new};
+use crate::insight::diagnosis::triage::{ProblemHarm, Role};
+use crate::rehearsal::log::Scheduled;
+use crate::session::Session;
+use crate::session::faults::given::Given;
+use crate::sim::time::SimTime;
+
+/// What was done about an incident.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Response {
+    /// In time order.
+    pub(crate) actions: Vec<Action>,
+    /// The first figure in which the run differs from one without any action.
+    pub(crate) total: Option<Effect>,
+    /// In a run without a problem: the indexes of the faults that cause one without a response.
+    pub(crate) averted: Vec<usize>,
+}
+
+/// The commands of one decision, such as a typed line or a rollout.
+#[derive(Clone, Debug)]
+pub(crate) struct Action {
+    /// Never empty.
+    pub(crate) commands: Vec<Given>,
+    pub(crate) credit: Credit,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Credit {
+    /// The main effect comes first. It is empty if the action changes nothing.
+    Effects(Vec<Effect>),
+    /// It changes nothing by itself, but the run is worse without it.
+    Needed,
+    /// It reverses the action at this time, whose effects are those of both.
+    Reverses(SimTime),
+    Refused,
+    Untested,
+}
+
+impl Action {
+    pub(crate) fn at(&self) -> SimTime {
+        self.commands[0].command.at
+    }
+
+    pub(crate) fn has(&self, command: &Scheduled) -> bool {
+        self.commands.iter().any(|it| it.command == *command)
+    }
+
+    /// Its main effect, if that is a gain.
+    pub(super) fn gain(&self) -> Option<Effect> {
+        match &self.credit {
+            Credit::Effects(effects) => effects.first().copied().filter(Effect::is_gain),
+            _ => None,
+        }
+    }
+}
+
+impl Response {
+    /// Whether a run has an action after a fault, whatever its problems.
+    pub(crate) fn may_have_averted(run: &Session) -> bool {
+        !run.follows_its_lesson() && !find::actions(run, &run.suspect_faults(), &[]).is_empty()
+    }
+
+    pub(crate) fn has(&self, command: &Scheduled) -> bool {
+        self.actions.iter().any(|it| it.has(command))
+    }
+}
+
+impl Replayer<'_> {
+    pub(super) fn measure_actions(&mut self, problems: &[TestedProblem]) -> Response {
+        let mut actions = find::actions(self.run, &self.faults, problems);
+        if actions.is_empty() || (problems.is_empty() && self.run.follows_its_lesson()) {
+            return Response::default();
+        }
+
+        self.essential = ESSENTIAL_EVENTS;
+        let first = |count| -> Vec<_> { (0..actions.len()).map(|it| it < count).collect() };
+        // A healthy run needs no other replay, unless it would have had a problem.
+        let counts = 0..if problems.is_empty() {
+            1
+        } else {
+            actions.len()
+        };
+        self.replay_all(
+            counts
+                .map(|it| self.with_only(&actions, &first(it)))
+                .collect(),
+        );
+        let unaided = self.known(&self.with_only(&actions, &first(0)));
+
+        let findings = unaided.iter().flat_map(|it| &it.findings);
+        let leads = findings.filter(|it| it.role == Role::Problem && problems.is_empty());
+        let leads: Vec<_> = leads.map(|it| ProblemHarm::of(it, it.main)).collect();
+        let mut averted = Vec::new();
+        for fault in leads
+            .iter()
+            .filter_map(|it| self.fault_of(&it.main().cause))
+        {
+            push_new(&mut averted, fault);
+        }
+        if problems.is_empty() && averted.is_empty() {
+            return Response::default();
+        }
+
+        let actual = self.original();
+        let total = unaided.and_then(|unaided| {
+            let scale = Scale {
+                unaided: &unaided,
+                actual: &actual,
+                lead: problems.first().map(TestedProblem::lead).or(leads.first()),
+            };
+            self.credit(&mut actions, scale);
+            scale.effects([&unaided, &actual]).first().copied()
+        });
+        Response {
+            actions,
+            total,
+            averted,
+        }
+    }
+
+    /// The run with only the actions that are `kept`. It is the replay without some faults, if they
+    /// have just the other commands.
+    fn with_only(&self, actions: &[Action], kept: &[bool]) -> Variation {
+        let others = actions
+            .iter()
+            .zip(kept)
+            .filter(|&(it, &is_kept)| !is_kept && it.credit != Credit::Refused);
+        let commands = others.flat_map(|(it, _)| &it.commands);
+        let mut withheld: Vec<_> = commands.map(|it| it.command.clone()).collect();
+        withheld.stable_sort_by_key(|it| it.at);
+
+        let commands_of = |fault: usize| &self.faults[fault].commands;
+        let is_withheld =
+            |&fault: &usize| commands_of(fault).iter().all(|it| withheld.contains(it));
+        let omitted: Vec<_> = (0..self.faults.len()).filter(is_withheld).collect();
+        if omitted
+            .iter()
+            .map(|&it| commands_of(it).len())
+            .sum::<usize>()
+            == withheld.len()
+        {
+            return Variation {
+                omitted,
+                ..Variation::default()
+            };
+        }
+        Variation {
+            withheld,
+            ..Variation::default()
+        }
+    }
+
+    fn outcome_with(&mut self, actions: &[Action], kept: &[bool]) -> Option<Rc<ReplayOutcome>> {
+        self.replay(&self.with_only(actions, kept)).ok()
+    }
+
+    /// Gives each action its credit, for as long as the budget lasts.
+    fn credit(&mut self, actions: &mut [Action], scale: Scale<'_>) -> Option<()> {
+        let mut kept = vec![false; actions.len()];
+        let mut before = self.outcome_with(actions, &kept)?;
+        for index in 0..actions.len() {
+            if actions[index].credit != Credit::Untested {
+                continue;
+            }
+            kept[index] = true;
+            let mut after = self.outcome_with(actions, &kept)?;
+
+            // Otherwise the start after a useless stop would save all that the stop had cost.
+            let helps = scale
+                .effects([&before, &after])
+                .first()
+                .is_some_and(Effect::is_gain);
+            let reversals = self.reversals(actions, index);
+            if !helps && !reversals.is_empty() {
+                for &later in &reversals {
+                    kept[later] = true;
+                    actions[later].credit = Credit::Reverses(actions[index].at());
+                }
+                after = self.outcome_with(actions, &kept)?;
+            }
+
+            let effects = scale.effects([&before, &after]);
+            let is_needed = effects.is_empty() && kept.contains(&false) && {
+                let all = 0..actions.len();
+                let others: Vec<_> = all
+                    .map(|it| it != index && !reversals.contains(&it))
+                    .collect();
+                let without = self.outcome_with(actions, &others)?;
+                scale
+                    .effects([&without, scale.actual])
+                    .first()
+                    .is_some_and(Effect::is_gain)
+            };
+            actions[index].credit = if is_needed {
+                Credit::Needed
+            } else {
+                Credit::Effects(effects)
+            };
+            before = after;
+        }
+        Some(())
+    }
+
+    /// The indexes of the later actions that only undo this one.
+    fn reversals(&self, actions: &[Action], index: usize) -> Vec<usize> {
+        let own = self
+            .faults
+            .iter()
+            .filter(|it| actions[index].has(&it.commands[0]));
+        let undoing: Vec<_> = own
+            .filter(|it| it.times() == 1)
+            .flat_map(|it| &it.commands[1..])
+            .collect();
+        let is_reversal = |&later: &usize| {
+            let Action { commands, credit } = &actions[later];
+            *credit == Credit::Untested && commands.iter().all(|it| undoing.contains(&&it.command))
+        };
+        (index + 1..actions.len()).filter(is_reversal).collect()
+    }
+}

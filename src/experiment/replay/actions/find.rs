@@ -1,0 +1,234 @@
+//! Tells a run's actions from its causes. An action is a command that an operator could give, after
+//! the incident has begun.
+
+use super::{Action, Credit};
+use crate::experiment::replay::causes::Conclusion;
+use crate::experiment::replay::problem::TestedProblem;
+use crate::rehearsal::log::Scheduled;
+use crate::scenario::document::Role;
+use crate::session::Session;
+use crate::session::faults::Fault;
+use crate::session::faults::given::Given;
+use crate::sim::command::operation::meaning::Effect;
+use crate::sim::command::property::Property;
+use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
+use crate::sim::config::Peer;
+use crate::sim::time::SimTime;
+
+/// Any further actions are measured together with the last of these.
+const ACTIONS_MAX: usize = 6;
+
+/// The actions so far, with no credit yet.
+pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem]) -> Vec<Action> {
+    let incident = Incident {
+        run,
+        faults,
+        problems,
+    };
+    let mut given = run.changes_given();
+    given.retain(|it| it.command.at <= run.now() && !run.is_live());
+
+    let mut actions: Vec<Action> = Vec::new();
+    // The first command that was no action, but a fault or a cause.
+    let mut began = SimTime::NEVER;
+    for it in given {
+        let command = &it.command;
+        let is_action = match &it.entry {
+            Some(entry) if entry.role.is_some() => entry.role == Some(Role::Action),
+            Some(entry) if entry.is_routine => continue,
+            _ => {
+                (began < command.at || incident.had_harm_before(command.at))
+                    && incident.is_operators(command, &actions)
+                    && !incident.is_cause(command)
+            }
+        };
+        if !is_action {
+            if incident.is_injected(command) || incident.problem_of(command).is_some() {
+                began = began.min(command.at);
+            }
+            continue;
+        }
+
+        let credit = if run.has_refused(command) {
+            Credit::Refused
+        } else {
+            Credit::Untested
+        };
+        let is_full = actions.len() == ACTIONS_MAX;
+        match actions.last_mut() {
+            Some(last) if is_full || (last.credit == credit && continues(last, command, run)) => {
+                last.credit = if last.credit == credit {
+                    credit
+                } else {
+                    Credit::Untested
+                };
+                last.commands.push(it);
+            }
+            _ => actions.push(Action {
+                commands: vec![it],
+                credit,
+            }),
+        }
+    }
+    actions
+}
+
+/// Whether a command belongs to the same typed line, loop or rollout as an action.
+fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
+    let Given { command: last, .. } = &action.commands[action.commands.len() - 1];
+    let [earlier, later] =
+        [last, command].map(|it| it.operation.meanings(run.simulation().config()));
+    let is_alike = earlier
+        .first()
+        .zip(later.first())
+        .is_some_and(|(a, b)| a.verb == b.verb && a.is_same_action(b));
+    let restarts = command.operation.commands.iter().all(|it| {
+        matches!(
+            it,
+            Command::RestartBroker(_)
+                | Command::Deploy(_)
+                | Command::Producer(_, ProducerFault::Restart)
+                | Command::Consumer(_, ConsumerFault::Restart)
+        )
+    });
+    let is_rollout = restarts
+        && action
+            .commands
+            .iter()
+            .all(|it| it.command.line != command.line);
+    (is_alike && (last.at == command.at || is_rollout)) || run.are_typed_together([last, command])
+}
+
+struct Incident<'a> {
+    run: &'a Session,
+    faults: &'a [Fault],
+    problems: &'a [TestedProblem],
+}
+
+impl Incident<'_> {
+    /// The periods of the problems' harm, and of the clients' trouble if there is a problem.
+    fn harm_periods(&self) -> impl Iterator<Item = (SimTime, SimTime)> {
+        let harms = self.problems.iter().flat_map(|it| &it.problem.harms);
+        let parts = harms.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
+        parts.flat_map(|part| {
+            let trouble = part
+                .victims
+                .iter()
+                .flat_map(|&it| self.run.insight().trouble_of(it));
+            trouble
+                .map(|it| (it.from, it.to))
+                .chain([(part.first, part.last)])
+        })
+    }
+
+    fn had_harm_before(&self, at: SimTime) -> bool {
+        self.harm_periods().any(|(from, _)| from < at)
+    }
+
+    fn is_injected(&self, command: &Scheduled) -> bool {
+        let meanings = command.operation.meanings(self.run.simulation().config());
+        meanings.iter().any(|it| it.effect == Effect::Fault) && self.fault_of(command).is_some()
+    }
+
+    /// The fault that a command is, unless it is a repair.
+    fn fault_of(&self, command: &Scheduled) -> Option<&Fault> {
+        let mut faults = self.faults.iter();
+        faults.find(|it| it.commands.contains(command) && it.steps() == command.operation.commands)
+    }
+
+    /// The rank of the worst problem that needs a command.
+    fn problem_of(&self, command: &Scheduled) -> Option<usize> {
+        let fault = self.fault_of(command)?;
+        self.problems
+            .iter()
+            .position(|it| match &it.causes.conclusion {
+                Conclusion::Together(all) if all.iter().any(|&it| self.faults[it] == *fault) => {
+                    true
+                }
+                _ => it.faults.contains(fault),
+            })
+    }
+
+    /// Whether it starts a problem, instead of responding to one. A lesser problem can be the price
+    /// of responding early to a fault that is still in force.
+    fn is_cause(&self, command: &Scheduled) -> bool {
+        let at = command.at;
+        let Some(rank) = self.problem_of(command) else {
+            return false;
+        };
+        let mut causes = self.problems.iter().flat_map(|it| &it.faults);
+        let is_early = rank > 0 && causes.any(|it| it.at < at && it.is_in_force(at));
+        !is_early && !self.harm_periods().any(|(from, to)| from < at && at <= to)
+    }
+
+    /// Whether an operator would give it. That includes repairs that only a simulator has a command
+    /// for, but not the end of a burst.
+    fn is_operators(&self, command: &Scheduled, earlier: &[Action]) -> bool {
+        let config = self.run.simulation().config();
+        let at = command.at;
+        match command.operation.commands[..] {
+            [ref step @ Command::SetRate { .. }, ..] => {
+                let assignments = step.effects(config).assignments;
+                let mut undone = self
+                    .faults
+                    .iter()
+                    .filter(|it| it.commands[1..].contains(command));
+                assignments
+                    .iter()
+                    .any(|it| it.sheds_load(&self.run.scenario().config, at))
+                    || undone.any(|fault| earlier.iter().any(|it| it.has(&fault.commands[0])))
+            }
+            [
+                Command::SetConsumerRate {
+                    group,
+                    micro_records_per_second: rate,
+                },
+            ] => {
+                let latest = self
+                    .faults
+                    .iter()
+                    .rev()
+                    .filter(|it| it.at < at)
+                    .find_map(|it| match *it.steps() {
+                        [
+                            Command::SetConsumerRate {
+                                group: own,
+                                micro_records_per_second: rate,
+                            },
+                        ] if own == group => Some(rate),
+                        _ => None,
+                    });
+                let mut members = config.consumers.iter().filter(|it| it.group == group);
+                let before = latest.or_else(|| members.next()?.micro_records_per_second);
+                before.is_some_and(|it| it < rate)
+            }
+            [Command::Broker(broker, BrokerFault::Kill { .. })] => {
+                self.is_ailing(Peer::Broker(broker), at)
+            }
+            [Command::Producer(producer, ProducerFault::Crash)] => {
+                self.is_ailing(Peer::Producer(producer), at)
+            }
+            _ => !self.is_injected(command),
+        }
+    }
+
+    /// Whether an earlier fault of a host is in force, so that killing it is a response.
+    fn is_ailing(&self, host: Peer, at: SimTime) -> bool {
+        let earlier = self
+            .faults
+            .iter()
+            .filter(|it| it.at < at && it.end.is_none_or(|end| at <= end));
+        let steps = earlier.flat_map(Fault::steps);
+        let mut changes =
+            steps.flat_map(|it| it.effects(self.run.simulation().config()).assignments);
+        changes.any(|it| {
+            it.value.is_fault()
+                && match it.property {
+                    Property::Process(own) => own == host,
+                    Property::Disk(own) | Property::RequestTime(own) => Peer::Broker(own) == host,
+                    Property::Link(one, other) => one == host || other == host,
+                    _ => false,
+                }
+        })
+    }
+}

@@ -1,0 +1,108 @@
+//! The before-and-after table of a trial: its aim, every harm that either run has, and its price.
+
+use crate::experiment::effects::{MeasuredChange, Role, measures_of};
+use crate::experiment::replay::outcome::ReplayOutcome;
+use crate::insight::comparison::Measure;
+use crate::insight::diagnosis::triage::{Class, Symptom};
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::session::Session;
+use crate::text::number;
+
+/// `effects` are all the differences between the runs.
+pub(super) fn of(
+    effects: &[MeasuredChange],
+    runs: [&ReplayOutcome; 2],
+    run: &Session,
+) -> Vec<MeasuredChange> {
+    let with_role =
+        |is_wanted: fn(Role) -> bool| effects.iter().filter(move |it| is_wanted(it.role)).cloned();
+    let mut rows: Vec<_> = with_role(|it| it <= Role::Harm).collect();
+    let prices: Vec<_> = with_role(|it| it == Role::Price).collect();
+
+    let [before, after] = runs.map(harms);
+    let is_undelivered = |it: &&Symptom| it.class() == Class::Delivery;
+    let has_share = rows.iter().any(|it| it.measure == Some(Measure::Delivered));
+    let mut measures = Vec::new();
+    // The delivered share stands for several ways of missing records, beside the worst that remains.
+    if [&before, &after]
+        .iter()
+        .any(|it| it.iter().filter(is_undelivered).count() > 1)
+    {
+        measures.push(Measure::Delivered);
+    } else if !has_share {
+        measures.extend(before.iter().find(is_undelivered).and_then(measure_of));
+    }
+    measures.extend(after.iter().find(is_undelivered).and_then(measure_of));
+    let others = before.iter().chain(&after).filter(|it| !is_undelivered(it));
+    measures.extend(others.filter_map(measure_of));
+
+    for measure in measures {
+        let is_own = |it: &MeasuredChange| it.measure == Some(measure);
+        if !rows.iter().chain(&prices).any(is_own) {
+            let changed = effects.iter().find(|it| is_own(it)).cloned();
+            rows.extend(changed.or_else(|| of_totals(measure, runs)));
+        }
+    }
+    rows.extend(of_disk(runs, run));
+    rows.extend(prices);
+    if rows.is_empty() {
+        rows.extend(effects.first().cloned());
+    }
+    rows
+}
+
+/// The symptoms that harm the records of a run, or their readers.
+fn harms(run: &ReplayOutcome) -> Vec<Symptom> {
+    let findings = run.findings.iter().filter(|it| {
+        it.symptom.class() <= Class::Delay
+            && it.parts.iter().any(|it| !it.is_minor() && !it.is_intended)
+    });
+    findings.map(|it| it.symptom).collect()
+}
+
+fn measure_of(&symptom: &Symptom) -> Option<Measure> {
+    match symptom {
+        Symptom::Late => Some(Measure::Late),
+        _ => measures_of(symptom).next(),
+    }
+}
+
+/// A measure that the fix does not change much.
+fn of_totals(measure: Measure, runs: [&ReplayOutcome; 2]) -> Option<MeasuredChange> {
+    let amounts = runs.map(|it| it.measures.value(measure));
+    let shown = amounts.map(|it| measure.text(it));
+    amounts
+        .iter()
+        .any(|&it| it > Some(0.0))
+        .then(|| MeasuredChange {
+            measure: Some(measure),
+            role: Role::Other,
+            ..MeasuredChange::aim(measure.label().to_owned(), shown, amounts)
+        })
+}
+
+/// When the first disk is full, if that happens in either run or after it.
+fn of_disk(runs: [&ReplayOutcome; 2], run: &Session) -> Option<MeasuredChange> {
+    let seconds = runs.map(|it| {
+        let full = it
+            .parts(Symptom::Warning(WarningKind::DiskFull))
+            .map(|it| it.first)
+            .min();
+        let left = it
+            .amounts
+            .ending
+            .disks
+            .first()
+            .and_then(|it| it.seconds_left);
+        full.map(|it| it.as_seconds())
+            .or(left.map(|it| run.now().as_seconds() + it))
+    });
+    let shown = seconds.map(|it| it.map_or_else(|| "never".to_owned(), number::forecast));
+    let is_full = runs
+        .iter()
+        .any(|it| it.amount(Symptom::Warning(WarningKind::DiskFull)) > 0);
+    (is_full && shown[0] != shown[1]).then(|| MeasuredChange {
+        role: Role::Other,
+        ..MeasuredChange::aim("disk full after".to_owned(), shown, [None; 2])
+    })
+}

@@ -1,0 +1,110 @@
+//! Words what each action did, and what the run would have been without any.
+
+use super::{Kind, Row};
+use crate::experiment::replay::actions::{Action, Credit, Response};
+use crate::experiment::replay::toll::{Effect, Figure};
+use crate::insight::observation::events::message::count;
+use crate::report::harms;
+use crate::text::clock::Clock;
+use crate::text::number;
+use crate::text::strings::{append, escaped};
+
+pub(super) fn row(action: &Action, clock: Clock) -> Row {
+    let mut row = Row::of_command(&action.commands[0], Kind::Action);
+    row.note = action.commands.iter().find_map(|it| it.note()).map(escaped);
+    match &action.commands[1..] {
+        [] => {}
+        [next] if next.command.at == row.at => {
+            append(
+                &mut row.text,
+                format_args!("; {}", Row::of_command(next, Kind::Action).text),
+            );
+        }
+        [.., last] => {
+            let more = count(action.commands.len() as u64 - 1, "more command");
+            append(&mut row.text, format_args!(" and {more}"));
+            if row.at < last.command.at {
+                append(
+                    &mut row.text,
+                    format_args!(" until {}", clock.at(last.command.at)),
+                );
+            }
+        }
+    }
+
+    row.verdict = Some(match &action.credit {
+        Credit::Effects(effects) if effects.is_empty() => "no effect".to_owned(),
+        Credit::Effects(effects) => {
+            row.effects.clone_from(effects);
+            effects.iter().map(phrase).collect::<Vec<_>>().join(", ")
+        }
+        Credit::Needed => "needed by a later action".to_owned(),
+        Credit::Reverses(at) => format!("counted with {}", clock.at(*at)),
+        Credit::Refused => "refused".to_owned(),
+        Credit::Untested => "untested".to_owned(),
+    });
+    row
+}
+
+fn phrase(effect: &Effect) -> String {
+    let size = effect.size().round() as u64;
+    let records = count(size, "record");
+    let seconds = number::count(size);
+    match (effect.figure, effect.is_gain()) {
+        (Figure::Missed | Figure::Lost, true) => format!("saved {records}"),
+        (Figure::Missed, false) => format!("cost {records}"),
+        (Figure::Lost, false) => format!("lost {records}"),
+        (Figure::Late, true) => format!("kept {records} on time"),
+        (Figure::Late, false) => format!("made {records} late"),
+        (Figure::ReadersWait, true) => format!("cut the readers' wait by {seconds} s"),
+        (Figure::ReadersWait, false) => format!("added {seconds} s to the readers' wait"),
+        (Figure::PeakLag, true) => format!("cut the peak lag by {records}"),
+        (Figure::PeakLag, false) => format!("added {records} to the peak lag"),
+        (Figure::SecondsBehind, true) => format!("cut the time behind by {seconds} s"),
+        (Figure::SecondsBehind, false) => format!("added {seconds} s to the time behind"),
+        (Figure::Duplicated, true) => format!("prevented {}", count(size, "duplicate")),
+        (Figure::Duplicated, false) => format!("duplicated {records}"),
+        (Figure::Reordered, true) => format!("kept {records} in order"),
+        (Figure::Reordered, false) => format!("reordered {records}"),
+        (Figure::SkippedOffsets, true) => {
+            format!("kept {} from being skipped", count(size, "offset"))
+        }
+        (Figure::SkippedOffsets, false) => format!("skipped {}", count(size, "offset")),
+        (Figure::UnderReplicated, true) if effect.after == 0.0 => {
+            "restored the replicas".to_owned()
+        }
+        (Figure::UnderReplicated, true) => {
+            format!("restored the replicas of {}", count(size, "partition"))
+        }
+        (Figure::UnderReplicated, false) => {
+            format!("left {} under-replicated", count(size, "partition"))
+        }
+        (Figure::Problem(symptom), _) => {
+            let [before, after] =
+                [effect.before, effect.after].map(|it| harms::value(symptom, it as u64));
+            format!("{}: {after} instead of {before}", harms::name(symptom))
+        }
+    }
+}
+
+/// A sentence without a full stop, if the actions have changed what the incident cost.
+pub(in crate::report) fn without_response(response: &Response) -> Option<String> {
+    let total = response.total?;
+    let [unaided, actual] = [total.before, total.after].map(|it| number::count(it.round() as u64));
+    let outcome = match total.figure {
+        Figure::Missed => {
+            format!("the run would have missed {unaided} records instead of {actual}")
+        }
+        Figure::Late => format!("{unaided} records would have been late instead of {actual}"),
+        Figure::Lost => format!("the run would have lost {unaided} records instead of {actual}"),
+        Figure::ReadersWait => {
+            format!("readers would have waited {unaided} s instead of {actual} s")
+        }
+        Figure::PeakLag => format!("the lag would have peaked at {unaided} instead of {actual}"),
+        Figure::SecondsBehind => {
+            format!("consumers would have been behind for {unaided} s instead of {actual} s")
+        }
+        _ => return None,
+    };
+    Some(format!("Without a response, {outcome}"))
+}

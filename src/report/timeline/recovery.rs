@@ -1,0 +1,171 @@
+//! When the victims of a run's problems recovered, and when they relapsed.
+
+use super::{Kind, Row};
+use crate::compact::{Sort, SortedSet};
+use crate::experiment::replay::problem::TestedProblem;
+use crate::insight::diagnosis::warning::Subject;
+use crate::insight::diagnosis::why::Mechanism;
+use crate::insight::measurement::impact::{Period, RECOVERY};
+use crate::insight::observation::names;
+use crate::session::Session;
+use crate::sim::fact::Fact;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// Trouble is observed at least this often.
+const PRECISION: SimSpan = SimSpan::from_seconds(1);
+/// The longest time between an event in the cluster and the recovery that it explains.
+const AFTERMATH: SimSpan = SimSpan::from_seconds(2);
+/// With more periods of trouble than this, only the end of the last is told.
+const PERIODS_MAX: usize = 3;
+
+/// The producers or the groups among the victims.
+struct Victims<'a> {
+    run: &'a Session,
+    subjects: Vec<Subject>,
+    /// The plural for several of them, and the participle for their recovery.
+    words: [&'static str; 2],
+}
+
+/// `rows` are the causes and steps of the `problems`, and the actions.
+pub(super) fn rows(run: &Session, problems: &[&TestedProblem], rows: &[Row]) -> Vec<Row> {
+    let harms = problems.iter().flat_map(|it| &it.problem.harms);
+    let parts = harms.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
+    let subjects: SortedSet<_> = parts.flat_map(|it| it.victims.clone()).collect();
+    let (groups, producers) = subjects
+        .into_iter()
+        .partition(|it| matches!(it, Subject::Group(_)));
+    let all = [
+        (producers, ["services", "recovered"]),
+        (groups, ["groups", "caught up"]),
+    ];
+    all.into_iter()
+        .flat_map(|(subjects, words)| {
+            Victims {
+                run,
+                subjects,
+                words,
+            }
+            .rows(problems, rows)
+        })
+        .collect()
+}
+
+impl Victims<'_> {
+    /// The periods in which any of them was in trouble, with those that were.
+    fn periods(&self, since: SimTime) -> Vec<(Period, Vec<Subject>)> {
+        let mut all = Vec::new();
+        for &subject in &self.subjects {
+            let own = self.run.insight().trouble_of(subject).iter();
+            all.extend(
+                own.filter(|it| since <= it.to)
+                    .map(|&it| (it, vec![subject])),
+            );
+        }
+        all.stable_sort_by_key(|it| it.0.from);
+        all.dedup_by(|next, first| {
+            let is_joint = next.0.from <= first.0.to + RECOVERY;
+            if is_joint {
+                first.0.to = first.0.to.max(next.0.to);
+                first.1.append(&mut next.1);
+            }
+            is_joint
+        });
+        all
+    }
+
+    /// `` `shop` has `` or `3 services have`.
+    fn subject(&self, subjects: &[Subject], [one, several]: [&str; 2]) -> String {
+        let simulation = self.run.simulation();
+        let names = subjects.iter().filter_map(|it| match *it {
+            Subject::Producer(it) => Some(names::service_of(simulation, it)),
+            Subject::Group(it) => Some(names::group(simulation.config(), it)),
+            _ => None,
+        });
+        let names: SortedSet<_> = names.collect();
+        match Vec::from_iter(names)[..] {
+            [only] => format!("`{only}` {one}"),
+            [first, second] => format!("`{first}` and `{second}` {several}"),
+            ref all => format!("{} {} {several}", all.len(), self.words[0]),
+        }
+    }
+
+    fn rows(&self, problems: &[&TestedProblem], others: &[Row]) -> Vec<Row> {
+        let now = self.run.now();
+        let began = others.iter().map(|it| it.at).min().unwrap_or(now);
+        let mut periods = self.periods(began);
+        if periods.len() > PERIODS_MAX {
+            periods.drain(..periods.len() - 1);
+        }
+        let mut faults = problems.iter().flat_map(|it| &it.faults).peekable();
+        let is_over = faults.peek().is_some() && faults.all(|it| it.is_over(now));
+
+        let mut rows = Vec::new();
+        let mut recovered = None;
+        for (period, subjects) in periods {
+            let is_told = |since| {
+                others.iter().any(|it| {
+                    it.kind != Kind::Recovery
+                        && (since..=period.from + PRECISION).contains(&it.at)
+                        && !it.is_command
+                })
+            };
+            if recovered.is_some_and(|it| !is_told(it)) {
+                let text = self.subject(&subjects, ["is", "are"]) + " affected again";
+                rows.push(Row::new(period.from, Kind::Step, &text));
+            }
+
+            let subject = self.subject(&subjects, ["has", "have"]);
+            let participle = self.words[1];
+            let quiet = now.since(period.to);
+            if quiet < PRECISION {
+                rows.push(Row::new(
+                    now,
+                    Kind::Recovery,
+                    &format!("{subject} not {participle}"),
+                ));
+            } else if (RECOVERY <= quiet || is_over)
+                && subjects.iter().all(|&it| self.works_after(it, period.to))
+            {
+                // A group is observed once a second, and was still behind at the end of its period.
+                let is_group = matches!(subjects[0], Subject::Group(_));
+                let at = period.to + if is_group { PRECISION } else { SimSpan::ZERO };
+                let reason = self.reason(problems, at).filter(|_| !is_group);
+                let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
+                rows.push(Row::new(at, Kind::Recovery, &text));
+                recovered = Some(at);
+            }
+        }
+        rows
+    }
+
+    /// A producer whose load has ended has no trouble, and has not recovered either.
+    fn works_after(&self, subject: Subject, at: SimTime) -> bool {
+        let Subject::Producer(producer) = subject else {
+            return true;
+        };
+        let curves = self.run.insight().curves.producers.get(&producer);
+        curves.is_some_and(|it| at < it.last_ack)
+    }
+
+    /// The event in the cluster that has just ended the wait for a broker.
+    fn reason(&self, problems: &[&TestedProblem], at: SimTime) -> Option<String> {
+        let simulation = self.run.simulation();
+        let has = |mechanism| problems.iter().any(|it| it.explained.cause.has(mechanism));
+        let events = self.run.insight().log().entries().map(|it| &it.first);
+        let mut recent = events.filter(|it| it.at <= at && at.since(it.at) <= AFTERMATH);
+        recent.find_map(|it| match &it.fact {
+            Fact::IsrChanged { partition, isr } if has(Mechanism::SlowFollower) => {
+                let replicas = simulation.partition_state(*partition).replicas;
+                let gone = replicas.into_iter().find(|it| !isr.contains(it))?;
+                Some(format!(
+                    ", with broker {} out of the ISR",
+                    names::broker(simulation.config(), gone)
+                ))
+            }
+            Fact::LeaderChanged {
+                leader: Some(_), ..
+            } if has(Mechanism::Failover) => Some(", with new leaders".to_owned()),
+            _ => None,
+        })
+    }
+}

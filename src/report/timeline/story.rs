@@ -1,0 +1,430 @@
+//! The rows of one problem: its causes, and the steps from those to its harm.
+
+use super::{Kind, Row};
+use crate::compact::{Sort, SortedSet, push_new};
+use crate::experiment::replay::bottleneck::Bottleneck;
+use crate::experiment::replay::causes::{Causes, Conclusion};
+use crate::experiment::replay::chains::Explained;
+use crate::experiment::replay::findings::{Findings, TestedFinding};
+use crate::experiment::replay::problem::TestedProblem;
+use crate::insight::comparison::Measure;
+use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
+use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::why::{Link, Mechanism};
+use crate::insight::observation::events::message::count;
+use crate::insight::observation::names;
+use crate::remedy::Remedy;
+use crate::session::Session;
+use crate::session::faults::Fault;
+use crate::session::faults::triggers::Kind as TriggerKind;
+use crate::sim::time::SimTime;
+
+/// The most links that become steps of the main problem. Other problems have one.
+const STEPS_MAX: usize = 2;
+/// The most commands that have rows as the causes of one problem.
+const CAUSES_MAX: usize = 3;
+
+pub(in crate::report) struct Story<'a> {
+    run: &'a Session,
+    findings: &'a Findings,
+    harm: ProblemHarm,
+    explained: &'a Explained,
+    causes: &'a Causes,
+    faults: Vec<&'a Fault>,
+    /// `None` for a finding that the scenario intends.
+    tested: Option<&'a TestedProblem>,
+}
+
+impl<'a> Story<'a> {
+    pub(in crate::report) fn of(
+        tested: &'a TestedProblem,
+        findings: &'a Findings,
+        run: &'a Session,
+    ) -> Self {
+        Self {
+            run,
+            findings,
+            harm: tested.lead().clone(),
+            explained: &tested.explained,
+            causes: &tested.causes,
+            faults: tested.faults.iter().collect(),
+            tested: Some(tested),
+        }
+    }
+
+    pub(super) fn of_finding(
+        tested: &'a TestedFinding,
+        findings: &'a Findings,
+        run: &'a Session,
+    ) -> Self {
+        let fault = tested.explained.attribution.fault;
+        Self {
+            run,
+            findings,
+            harm: ProblemHarm::of(&tested.finding, tested.finding.main),
+            explained: &tested.explained,
+            causes: &tested.causes,
+            faults: Vec::from_iter(fault.map(|it| &findings.faults[it])),
+            tested: None,
+        }
+    }
+
+    /// In time order. Only the main problem has all its steps.
+    pub(in crate::report) fn rows(&self, is_main: bool) -> Vec<Row> {
+        let mut links = self.links();
+        let mut rows = self.commands();
+        let harm = self.harm_row(&mut links);
+        if self.faults.is_empty() && rows.is_empty() {
+            rows.extend(self.standing_cause(&mut links, harm.as_ref()));
+        }
+
+        let buffer = self.buffer_row().filter(|_| is_main);
+        links.retain(|&(_, it)| !is_full_buffer(it) || buffer.is_none());
+        links.truncate(if is_main { STEPS_MAX } else { 1 });
+        let mut steps: Vec<_> = links
+            .iter()
+            .map(|&(link, it)| self.step(link, it))
+            .collect();
+        if self.tested.is_some_and(|it| it.is_restart) {
+            let text = "the restart does the harm, with or without new settings";
+            steps.insert(0, Row::new(self.began(), Kind::Step, text));
+        }
+
+        // A delay needs no row of its own where a step shows it.
+        let is_counted = matches!(self.harm.symptom, Symptom::Records(_));
+        let is_needed = is_counted || (is_main && steps.is_empty() && buffer.is_none());
+        if is_counted && !is_main {
+            steps.clear();
+        }
+        rows.extend(steps);
+        rows.extend(buffer);
+        rows.extend(harm.filter(|_| is_needed));
+        rows.stable_sort_by_key(|it| it.at);
+        rows
+    }
+
+    /// The time of its first command; nothing in it is earlier.
+    fn began(&self) -> SimTime {
+        let times = self.faults.iter().map(|it| self.run.change_of(it).from);
+        times.min().unwrap_or_default()
+    }
+
+    /// When its harm began, or the end of the run if only that shows it.
+    fn onset(&self) -> SimTime {
+        let parts = self.harm.parts.iter().filter(|it| !it.is_minor());
+        let first = parts.map(|it| it.first).min();
+        first.unwrap_or(self.harm.main().first).max(self.began())
+    }
+
+    /// The links that are part of the way in which the harm comes about, from the root on.
+    fn links(&self) -> Vec<(&'a Link, Mechanism)> {
+        let symptom = self.harm.symptom;
+        let cause = &self.explained.cause;
+        let mut links: Vec<_> = cause.notable().collect();
+        // The result states a hazard, because that is about the end.
+        if matches!(symptom, Symptom::Ending(_)) && !links.is_empty() {
+            links.remove(0);
+        }
+        links.retain(|&(_, it)| explains(it, symptom) && !self.restates(it));
+        if symptom.is_left_to_chance() && cause.command().is_some() {
+            // Any fault can cause a retry, and a loss also has the truncation that it leads to.
+            links.truncate(if symptom.class() == Class::Loss { 2 } else { 1 });
+        }
+        links.reverse();
+        links
+    }
+
+    /// Whether a link says no more than the command of a cause, or than the result.
+    fn restates(&self, mechanism: Mechanism) -> bool {
+        let has = |repair| self.faults.iter().any(|it| it.repair() == repair);
+        match mechanism {
+            Mechanism::Condition(WarningKind::DiskBound, _) => has(Remedy::RepairDisk),
+            Mechanism::SlowBroker(_) => has(Remedy::RepairBroker),
+            Mechanism::Failover => has(Remedy::RepairBroker),
+            Mechanism::Overload(_) => has(Remedy::LowerRate),
+            Mechanism::Condition(kind @ WarningKind::SkewedPartitions, _) => {
+                self.harm.symptom == Symptom::Warning(kind)
+                    && self.explained.cause.notable().count() > 1
+            }
+            _ => false,
+        }
+    }
+
+    /// The first sighting of a link's mechanism, in any chain from the same root.
+    fn step(&self, link: &Link, mechanism: Mechanism) -> Row {
+        let cause = &self.explained.cause;
+        let harms = self.tested.iter().flat_map(|it| &it.problem.harms);
+        let parts = harms.flat_map(|it| &it.parts).map(|it| &it.cause);
+        let victims = self.harm.main().producers();
+        let delays = victims.flat_map(|it| self.run.insight().diagnoses().delays(it));
+        let chains = parts.chain(delays.map(|it| &it.cause));
+        let others = chains
+            .filter(|it| it.has_root_of(cause) && it.command() == cause.command())
+            .flat_map(|it| it.notable())
+            .filter(|&(other, it)| {
+                it == mechanism && (it != Mechanism::Reason || other.brief() == link.brief())
+            })
+            .filter_map(|(it, _)| Some((it.sighting()?, it)));
+
+        let own = link.sighting().map(|it| (it, link));
+        let first = own.into_iter().chain(others).min_by_key(|it| it.0);
+        let (at, seen) = first.map_or((self.onset(), link), |((at, _), it)| (at, it));
+        // Replays may have corrected the text of a load.
+        let text = if matches!(mechanism, Mechanism::Overload(_)) {
+            link
+        } else {
+            seen
+        };
+        Row::new(at.max(self.began()), Kind::Step, text.brief())
+    }
+
+    /// The start of the harm. It takes the direct cause from `links`, if that has no time.
+    fn harm_row(&self, links: &mut Vec<(&Link, Mechanism)>) -> Option<Row> {
+        let (noun, predicate) = match self.harm.symptom {
+            Symptom::Records(Measure::Failed) => ("records", "fail".to_owned()),
+            Symptom::Records(Measure::Refused) => ("send() calls", "are refused".to_owned()),
+            Symptom::Records(measure) => ("records", format!("are {}", measure.label())),
+            Symptom::Late | Symptom::Backlogged => ("records", "are late".to_owned()),
+            Symptom::Unsent => ("records", "go unsent".to_owned()),
+            Symptom::Stuck => ("records", "are stuck".to_owned()),
+            Symptom::Warning(_) | Symptom::Ending(_) | Symptom::Expectations => return None,
+        };
+        let is_counted = matches!(self.harm.symptom, Symptom::Records(_));
+        let direct = links.pop_if(|(it, _)| is_counted && it.sighting().is_none());
+        let reason = direct.map(|(it, _)| format!(": {}", it.brief()));
+
+        let simulation = self.run.simulation();
+        let victims = self.harm.whole();
+        let services: SortedSet<_> = victims
+            .producers()
+            .map(|it| names::service_of(simulation, it))
+            .collect();
+        let owner = services
+            .first()
+            .filter(|_| services.len() == 1 && self.run.accounts().services().len() > 1);
+        let owner = owner.map(|it| format!(" of `{it}`"));
+        let text = format!(
+            "{noun}{} {predicate}{}",
+            owner.unwrap_or_default(),
+            reason.unwrap_or_default()
+        );
+        Some(Row::new(self.onset(), Kind::Step, &text))
+    }
+
+    /// When a victim's buffer was first full, if the problem has filled it.
+    fn buffer_row(&self) -> Option<Row> {
+        let simulation = self.run.simulation();
+        let loads = &self.run.insight().sampler().pressure().loads;
+        let victims = self.harm.whole();
+        let paced = victims.producers().filter(|&it| !simulation.is_unpaced(it));
+        let (at, producer) = paced
+            .filter_map(|it| Some((loads.get(it.index())?.first_full?, it)))
+            .min()?;
+
+        let is_queue = simulation.client_settings(producer).java().is_none();
+        let buffer = if is_queue {
+            "the queue"
+        } else {
+            "buffer.memory"
+        };
+        let text = format!(
+            "{buffer} of `{}` is full",
+            names::producer(simulation.config(), producer)
+        );
+        let is_own = matches!(self.harm.symptom.class(), Class::Delivery | Class::Delay)
+            && (self.began()..=victims.last).contains(&at);
+        is_own.then(|| Row::new(at, Kind::Step, &text))
+    }
+
+    /// The rows of the commands behind it. An action has its own row, whatever harm it did.
+    fn commands(&self) -> Vec<Row> {
+        let all = &self.findings.faults;
+        let causes = self.causes;
+        let attribution = self.explained.attribution;
+        let (joint, label): (Vec<_>, _) = match &causes.conclusion {
+            Conclusion::Together(needed) => (needed.clone(), "needed together"),
+            Conclusion::Enough(each) => (each.iter().map(|it| it.0).collect(), "enough by itself"),
+            Conclusion::Combined(_) if self.faults.is_empty() => (
+                causes.others.iter().map(|it| it.0).collect(),
+                "one of several causes",
+            ),
+            _ => (Vec::new(), ""),
+        };
+        let is_joint = attribution.fault.is_none_or(|it| joint.contains(&it));
+
+        let mut faults = self.faults.clone();
+        let joint = joint.iter().filter(|_| is_joint).map(|&it| &all[it]);
+        let joint: Vec<_> = joint
+            .filter(|it| !self.findings.response.has(&it.commands[0]))
+            .collect();
+        for &fault in &joint {
+            push_new(&mut faults, fault);
+        }
+        faults.retain(|it| !self.findings.response.has(&it.commands[0]));
+        faults.stable_sort_by_key(|it| it.at);
+
+        let own = self.verdict(faults.len());
+        let verdict = |fault| {
+            if joint.len() > 1 && joint.contains(&fault) {
+                label
+            } else {
+                &own
+            }
+        };
+        let mut rows: Vec<_> = faults
+            .iter()
+            .map(|&it| Row::of_fault(it, verdict(it), self.run))
+            .collect();
+        if let [_, .., last] = &rows[..]
+            && rows.len() > CAUSES_MAX
+        {
+            let more = count(rows.len() as u64 - 1, "more command");
+            rows[0].text = format!(
+                "{} and {more} until {}",
+                rows[0].text,
+                self.run.clock().at(last.at)
+            );
+            rows.truncate(1);
+        }
+        rows
+    }
+
+    /// What the replays say about each of this many commands.
+    fn verdict(&self, commands: usize) -> String {
+        // If the chain ends at a setting, the commands that change settings are its cause. Others
+        // only set off what it allows.
+        let cause = &self.explained.cause;
+        let is_outside_chain = cause.command().is_none()
+            && cause.notable().next().is_some()
+            && !self.faults.iter().any(|it| it.is_setting());
+        let role = if self.harm.symptom.is_left_to_chance() || is_outside_chain {
+            "trigger"
+        } else {
+            "cause"
+        };
+
+        let attribution = self.explained.attribution;
+        let is_untested = self.causes.conclusion == Conclusion::Untested
+            || attribution
+                .fault
+                .is_some_and(|it| self.causes.untested.contains(&it));
+        match self.causes.conclusion {
+            _ if attribution.is_confirmed || self.tested.is_none() => {
+                format!("{} {role}", self.article(commands))
+            }
+            _ if is_untested => format!("likely {role}, untested"),
+            Conclusion::Unrelated(_) => format!("not the {role}"),
+            _ => format!("{role} not confirmed"),
+        }
+    }
+
+    fn article(&self, causes: usize) -> &'static str {
+        let mut others = self
+            .findings
+            .problems
+            .iter()
+            .filter(|it| it.lead().symptom.class() <= Class::Delay);
+        let response = &self.findings.response;
+        let has_other = others.any(|it| {
+            let is_own = it
+                .faults
+                .iter()
+                .all(|it| self.faults.contains(&it) || response.has(&it.commands[0]));
+            self.tested.is_some_and(|own| !std::ptr::eq(own, it))
+                && (it.faults.is_empty() || !is_own)
+        });
+        if causes > 1 || has_other { "a" } else { "the" }
+    }
+
+    /// The cause of a problem that no command has: a step of the load, or the root of its chain.
+    /// A setting or a constant load is there from the producers' start.
+    fn standing_cause(&self, links: &mut Vec<(&Link, Mechanism)>, harm: Option<&Row>) -> Vec<Row> {
+        let bottleneck = self.tested.map(|it| &it.bottleneck);
+        let verdict = match bottleneck {
+            Some(Bottleneck::Unconfirmed) => "cause not confirmed".to_owned(),
+            _ => format!("{} cause", self.article(1)),
+        };
+        let times = links.iter().map(|&(link, it)| self.step(link, it).at);
+        let first = times
+            .chain(harm.map(|it| it.at))
+            .min()
+            .unwrap_or(self.onset());
+
+        let mut triggers = self.run.triggers();
+        triggers.retain(|it| it.kind == TriggerKind::Load && it.at <= first);
+        let is_about_load = self.explained.cause.mechanisms().any(is_about_load);
+        let mut cause = match (&triggers[..], links.first().copied()) {
+            ([step], _) if is_about_load => {
+                links.retain(|it| !matches!(it.1, Mechanism::Overload(_)));
+                Row::new(step.at, Kind::Cause, &step.clause)
+            }
+            (_, Some((link, _))) => {
+                links.remove(0);
+                let is_skew = matches!(
+                    self.harm.symptom,
+                    Symptom::Warning(WarningKind::SkewedPartitions | WarningKind::UnusedPartitions)
+                );
+                let is_constant = is_skew && self.run.triggers().is_empty();
+                Row::new(
+                    if is_constant { SimTime::ZERO } else { first },
+                    Kind::Cause,
+                    link.brief(),
+                )
+            }
+            _ => return Vec::new(),
+        };
+        cause.verdict = Some(verdict);
+
+        let second = bottleneck.and_then(|it| it.binding()?.second.as_ref());
+        let second = second.map(|it| Row {
+            verdict: Some("a second limit".to_owned()),
+            ..Row::new(first, Kind::Cause, &it.statement)
+        });
+        [cause].into_iter().chain(second).collect()
+    }
+}
+
+const fn is_full_buffer(mechanism: Mechanism) -> bool {
+    matches!(mechanism, Mechanism::Condition(WarningKind::BufferBound, _))
+}
+
+/// Whether more load brings it about.
+const fn is_about_load(mechanism: Mechanism) -> bool {
+    matches!(
+        mechanism,
+        Mechanism::Overload(_)
+            | Mechanism::SlowConsumers
+            | Mechanism::Condition(WarningKind::SkewedPartitions | WarningKind::Throttled, _)
+    )
+}
+
+/// Whether a link is part of the way in which a symptom comes about. A full buffer keeps records
+/// from `send()`, but only accompanies the delay of those that it holds.
+const fn explains(mechanism: Mechanism, symptom: Symptom) -> bool {
+    let is_held = matches!(
+        symptom,
+        Symptom::Late | Symptom::Stuck | Symptom::Records(Measure::Failed)
+    );
+    !(is_held && is_full_buffer(mechanism))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::insight::diagnosis::warning::Subject;
+
+    #[test]
+    fn a_full_buffer_explains_only_the_records_that_it_keeps_out() {
+        let full = Mechanism::Condition(WarningKind::BufferBound, Subject::Run);
+        for (mechanism, symptom, expected) in [
+            (full, Symptom::Unsent, true),
+            (full, Symptom::Records(Measure::Refused), true),
+            (full, Symptom::Late, false),
+            (full, Symptom::Stuck, false),
+            (full, Symptom::Records(Measure::Failed), false),
+            (Mechanism::LinkSaturated, Symptom::Late, true),
+        ] {
+            assert_eq!(explains(mechanism, symptom), expected, "{symptom:?}");
+        }
+    }
+}
