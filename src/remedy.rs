@@ -240,7 +240,7 @@ remedies! {
     }
     StopBroker: Response {
         advice: "Stop the slow broker, so that the others take over its partitions.",
-        price: "Its partitions then lack a replica until it is back.",
+        price: "The broker's partitions then lack a replica until it is back.",
     }
     RollBack: Setting {
         advice: "Roll back the configuration change",

@@ -225,7 +225,7 @@ impl<'a> Section<'a> {
                 .join(" "),
         );
         *text += &table;
-        if let Some(tried) = self.tried {
+        if let Some(tried) = self.tried.filter(|it| it.is_proposed()) {
             let command = report.command_line.with(&tried.trial.fix);
             let command = wrap::wrapped_command(&command, LABEL_COLUMNS);
             append(text, format_args!("  Try it   {}\n", command.trim()));
@@ -262,14 +262,18 @@ impl<'a> Section<'a> {
         };
         row(text, "Also", format!("{headline} {place}").trim());
 
-        let mut earlier = earlier.iter().filter_map(|it| it.tested.proposed_fix());
+        let mut fixes = earlier.iter().filter_map(|it| it.tested.proposed_fix());
+        let symptom = self.tested.lead().symptom;
         let fix = match self.tested.proposed_fix() {
-            Some(trial) if earlier.any(|it| it.fix.has_changes_of(&trial.fix)) => {
+            Some(trial) if fixes.any(|it| it.fix.has_changes_of(&trial.fix)) => {
                 let helps = trial.verdict == FixVerdict::Helps;
                 Some(format!(
                     "The same fix {}.",
                     if helps { "helps" } else { "may help" }
                 ))
+            }
+            None if fixes.any(|it| it.relieved.contains(&symptom)) => {
+                Some("The same fix helps.".to_owned())
             }
             _ => self.fix(),
         };

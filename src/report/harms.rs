@@ -202,7 +202,7 @@ pub(super) fn headline(problem: &Problem, session: &Session, summary: &RunSummar
     stated[1..].stable_sort_by_key(|it| (!is_stated(it), Reverse(it.amount)));
     for (subject, predicate) in stated.into_iter().filter_map(described).take(NAMED_MAX) {
         match sentences.iter_mut().find(|(known, _)| *known == subject) {
-            Some((_, predicates)) => predicates.push(predicate),
+            Some((_, predicates)) => push_new(predicates, predicate),
             None => sentences.push((subject, vec![predicate])),
         }
     }

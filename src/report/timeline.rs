@@ -117,6 +117,7 @@ impl Timeline {
     pub(crate) fn marked(&self, mut changes: Vec<Change>) -> Vec<Change> {
         for row in self.rows.iter().filter(|it| it.kind == Kind::Action) {
             let mut names = labels_of_line(&row.text);
+            names.retain(|it| it.contains(' ') || *it == row.text);
             names.splice(..0, row.note.clone());
             let verdict = row
                 .verdict
@@ -154,14 +155,12 @@ impl Timeline {
             causes.push(fault);
         }
         if !rows.is_empty() {
-            // An action precedes the steps that it sets off in the same instant.
-            rows.splice(
-                ..0,
-                response
-                    .actions
-                    .iter()
-                    .map(|it| actions::row(it, run.clock())),
-            );
+            // A lesson needs only the actions that matter to its clients.
+            let actions = response
+                .actions
+                .iter()
+                .filter(|it| !run.follows_its_lesson() || it.affects_clients());
+            rows.splice(..0, actions.map(|it| actions::row(it, run.clock())));
             rows.extend(others(run, findings, &causes, &rows));
             let problems: Vec<_> = told.iter().map(|&(it, _)| it).collect();
             rows.extend(recovery::rows(run, &problems, &rows));

@@ -264,6 +264,12 @@ impl Document {
             .map_or(0, <[_]>::len)
     }
 
+    /// Whether it gives the date and time at which the run begins.
+    pub(crate) fn has_start(&self) -> bool {
+        let scenario = self.0.get("scenario").and_then(Node::as_table);
+        scenario.is_some_and(|it| it.get("start").is_some())
+    }
+
     /// The times and commands of `[[timeline]]`, in file order.
     pub(crate) fn timeline(&self) -> Vec<(SimTime, String)> {
         self.entries().map(|it| (it.at, it.line)).collect()

@@ -38,13 +38,13 @@ pub(super) fn moved<'a>(
             }
         }
     }
-    // Producers that hash differently split their keys from the start.
+    // Producers with different partitioners may split their keys from the start.
     let is_mixed = |&topic: &TopicIndex| {
         let keyed = placers(config, topic).filter(|it| it.is_keyed(config.partitions_of(topic)));
-        let mut methods = keyed.map(|it| it.placing.method(it.first_key()));
-        methods
+        let mut placings = keyed.map(|it| it.placing);
+        placings
             .next()
-            .is_some_and(|first| methods.any(|it| it != first))
+            .is_some_and(|first| placings.any(|it| it != first))
     };
     grown.extend(topics.iter().copied().filter(is_mixed));
     if grown.is_empty() && repartitioned.is_empty() || keyed_records(config) > WATCHED_RECORDS_MAX {

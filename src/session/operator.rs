@@ -59,7 +59,7 @@ impl Session {
     /// The clock for displaying times. It shows the time of day if the scenario has a `start`, and
     /// in operator mode, as logs and tools do.
     pub(crate) fn clock(&self) -> Clock {
-        let has_start = self.spec.scenario.config.start_epoch_ms != 0 && !self.is_live();
+        let has_start = self.spec.scenario.document.has_start() && !self.is_live();
         let is_time_of_day = has_start || self.mode() == Mode::Operator;
         Clock(is_time_of_day.then(|| self.simulation.epoch_ms(SimTime::ZERO)))
     }

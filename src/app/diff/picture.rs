@@ -2,6 +2,7 @@
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 
 use super::{DiffArgs, Format};
 use crate::app::shot::picture_of;
@@ -10,9 +11,10 @@ use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Exit, interrupt, open_output};
 use crate::recording::screenshot::raster::Scale;
 use crate::recording::screenshot::{self, Background};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, secrets};
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
+use crate::text::strings::escaped;
 
 pub(super) fn write(args: &DiffArgs, format: Format, [a, b]: [Scenario; 2]) -> Result<Exit, Exit> {
     let interrupted = interrupt_flag();
@@ -25,7 +27,16 @@ pub(super) fn write(args: &DiffArgs, format: Format, [a, b]: [Scenario; 2]) -> R
     let [a, b] = [a, b].map(|it| Session::open(it, Memory::Snapshots));
     let _progress = supervise(&a.scenario().name, Some(interrupted.clone()));
     let end = SimTime::limit(args.until).min(a.end().max(b.end()));
-    let area = Rect::new(0, 0, args.size.0, args.size.1);
+    let whole = Rect::new(0, 0, args.size.0, args.size.1);
+    let area = Rect {
+        height: whole.height.saturating_sub(1),
+        ..whole
+    };
+    let legend = format!(
+        " A: {}, with the faults shown   B: {}",
+        label(&a, &args.set_a),
+        label(&b, &args.set_b)
+    );
     let mut run = picture_of(a, settings);
     run.set_beside(b);
     run.measure(area);
@@ -35,6 +46,13 @@ pub(super) fn write(args: &DiffArgs, format: Format, [a, b]: [Scenario; 2]) -> R
     let mut buffer = Buffer::empty(area);
     run.measure(area);
     let _cursor = run.draw(&mut buffer);
+    buffer.resize(whole);
+    buffer.set_string(
+        0,
+        area.height.min(whole.bottom().saturating_sub(1)),
+        legend,
+        Style::new(),
+    );
     let title = screenshot::title(&run.session.scenario().name, run.session.now());
     let image = if format == Format::Png {
         screenshot::Format::Png
@@ -49,4 +67,11 @@ pub(super) fn write(args: &DiffArgs, format: Format, [a, b]: [Scenario; 2]) -> R
         .as_ref()
         .is_some_and(|it| it.digest() == run.session.digest());
     Ok(if is_same { Exit::Held } else { Exit::Failed })
+}
+
+/// The name of a run, and what was changed in it.
+fn label(run: &Session, sets: &[String]) -> String {
+    let mut words = vec![run.scenario().name.clone()];
+    words.extend(sets.iter().map(|it| secrets::redact_override(it)));
+    escaped(&words.join(" "))
 }

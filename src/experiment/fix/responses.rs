@@ -72,9 +72,20 @@ pub(crate) fn proposals(
     causes: &[&Fault],
     harm: &ProblemHarm,
 ) -> Vec<Fix> {
-    let is_possible = |given: &&Given| {
-        let meanings = given.command.operation.meanings(run.simulation().config());
-        moment.at < given.command.at && meanings.iter().all(|it| it.effect != Effect::Fault)
+    // Nobody can make a link or a disk heal sooner.
+    let config = run.simulation().config();
+    let is_possible = |Given { command, .. }: &&Given| {
+        let is_simulated = command
+            .operation
+            .meanings(config)
+            .iter()
+            .any(|it| it.effect == Effect::Fault);
+        let is_repair = command
+            .operation
+            .commands
+            .iter()
+            .all(|it| it.effects(config).only_clears());
+        moment.at < command.at && !(is_simulated && is_repair)
     };
     let line = |given: &&Given| Line {
         text: masked(&given.command.line),

@@ -10,14 +10,18 @@ use std::rc::Rc;
 
 use super::outcome::ReplayOutcome;
 use super::problem::TestedProblem;
-use super::toll::{Effect, Scale};
+use super::toll::{Effect, Figure, Scale};
 use super::{ESSENTIAL_EVENTS, Replayer, Variation};
 use crate::compact::{Sort, push_new};
-use crate::insight::diagnosis::triage::{ProblemHarm, Role};
+use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
+use crate::insight::diagnosis::warning::WarningKind;
 use crate::rehearsal::log::Scheduled;
 use crate::session::Session;
 use crate::session::faults::given::Given;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
+
+/// A warning about a rebalance is raised within this time.
+const REBALANCE: SimSpan = SimSpan::from_seconds(60);
 
 /// What was done about an incident.
 #[derive(Clone, Debug, Default)]
@@ -59,6 +63,11 @@ impl Action {
         self.commands.iter().any(|it| it.command == *command)
     }
 
+    pub(crate) fn affects_clients(&self) -> bool {
+        let is_felt = |it: &Effect| it.figure != Figure::UnderReplicated;
+        matches!(&self.credit, Credit::Effects(effects) if effects.iter().any(is_felt))
+    }
+
     /// Its main effect, if that is a gain.
     pub(super) fn gain(&self) -> Option<Effect> {
         match &self.credit {
@@ -72,6 +81,17 @@ impl Response {
     /// Whether a run has an action after a fault, whatever its problems.
     pub(crate) fn may_have_averted(run: &Session) -> bool {
         !run.follows_its_lesson() && !find::actions(run, &run.suspect_faults(), &[]).is_empty()
+    }
+
+    /// Whether a problem is only the rebalance after an action, whose credit includes that.
+    pub(super) fn has_started(&self, problem: &TestedProblem) -> bool {
+        let lead = problem.lead();
+        let mut commands = self.actions.iter().flat_map(|it| &it.commands);
+        matches!(
+            lead.symptom,
+            Symptom::Warning(WarningKind::RebalanceStalls | WarningKind::RepeatedRebalances)
+        ) && commands
+            .any(|it| (it.command.at..=it.command.at + REBALANCE).contains(&lead.main().first))
     }
 
     pub(crate) fn has(&self, command: &Scheduled) -> bool {
@@ -122,8 +142,9 @@ impl Replayer<'_> {
                 actual: &actual,
                 lead: problems.first().map(TestedProblem::lead).or(leads.first()),
             };
-            self.credit(&mut actions, scale);
-            scale.effects([&unaided, &actual]).first().copied()
+            let total = scale.effects([&unaided, &actual]).first().copied();
+            self.credit(&mut actions, scale, total.map(|it| it.figure));
+            total
         });
         Response {
             actions,
@@ -168,8 +189,20 @@ impl Replayer<'_> {
         self.replay(&self.with_only(actions, kept)).ok()
     }
 
-    /// Gives each action its credit, for as long as the budget lasts.
-    fn credit(&mut self, actions: &mut [Action], scale: Scale<'_>) -> Option<()> {
+    /// Gives each action its credit, for as long as the budget lasts. `main` is the figure that the
+    /// whole response has changed.
+    fn credit(
+        &mut self,
+        actions: &mut [Action],
+        scale: Scale<'_>,
+        main: Option<Figure>,
+    ) -> Option<()> {
+        let in_main = |effects: &[Effect]| {
+            effects
+                .iter()
+                .copied()
+                .find(|it| main.is_none_or(|main| it.figure == main))
+        };
         let mut kept = vec![false; actions.len()];
         let mut before = self.outcome_with(actions, &kept)?;
         for index in 0..actions.len() {
@@ -180,10 +213,7 @@ impl Replayer<'_> {
             let mut after = self.outcome_with(actions, &kept)?;
 
             // Otherwise the start after a useless stop would save all that the stop had cost.
-            let helps = scale
-                .effects([&before, &after])
-                .first()
-                .is_some_and(Effect::is_gain);
+            let helps = in_main(&scale.effects([&before, &after])).is_some_and(|it| it.is_gain());
             let reversals = self.reversals(actions, index);
             if !helps && !reversals.is_empty() {
                 for &later in &reversals {
@@ -194,22 +224,26 @@ impl Replayer<'_> {
             }
 
             let effects = scale.effects([&before, &after]);
-            let is_needed = effects.is_empty() && kept.contains(&false) && {
+            let mut credit = None;
+            // What it is good for, or what it costs, may show only after a later action.
+            if in_main(&effects).is_none() && kept.contains(&false) {
                 let all = 0..actions.len();
                 let others: Vec<_> = all
                     .map(|it| it != index && !reversals.contains(&it))
                     .collect();
                 let without = self.outcome_with(actions, &others)?;
-                scale
-                    .effects([&without, scale.actual])
-                    .first()
-                    .is_some_and(Effect::is_gain)
-            };
-            actions[index].credit = if is_needed {
-                Credit::Needed
-            } else {
-                Credit::Effects(effects)
-            };
+                let overall = scale.effects([&without, scale.actual]);
+                let decisive =
+                    in_main(&overall).or(overall.first().copied().filter(|_| effects.is_empty()));
+                credit = decisive.map(|it| {
+                    if it.is_gain() {
+                        Credit::Needed
+                    } else {
+                        Credit::Effects(overall)
+                    }
+                });
+            }
+            actions[index].credit = credit.unwrap_or(Credit::Effects(effects));
             before = after;
         }
         Some(())

@@ -190,6 +190,7 @@ impl Findings {
         findings.correct_limits(run);
         if !replayer.keeps_commands {
             findings.response = replayer.measure_actions(&findings.problems);
+            findings.drop_rebalances();
             for tested in findings.problems.iter_mut().take(replayer.fixed_problems) {
                 replayer.try_responses(tested, &findings.response);
             }
@@ -201,6 +202,25 @@ impl Findings {
         findings.events = replayer.spent;
         findings.faults = replayer.faults;
         findings
+    }
+
+    /// A rebalance that an action has started is no problem beside one of the same group.
+    fn drop_rebalances(&mut self) {
+        let (rebalances, mut others): (Vec<_>, Vec<_>) = self
+            .problems
+            .drain(..)
+            .enumerate()
+            .partition(|(_, it)| self.response.has_started(it));
+        for (rank, tested) in rebalances {
+            if !others
+                .iter()
+                .any(|(_, it)| it.problem.shares_victim(tested.lead().main()))
+            {
+                others.push((rank, tested));
+            }
+        }
+        others.stable_sort_by_key(|it| it.0);
+        self.problems.extend(others.into_iter().map(|it| it.1));
     }
 
     /// Gives the chains of the details the limits that were found for the problems.

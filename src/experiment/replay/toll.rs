@@ -34,6 +34,7 @@ pub(crate) enum Figure {
     PeakLag,
     SecondsBehind,
     Lost,
+    Abandoned,
     Duplicated,
     Reordered,
     SkippedOffsets,
@@ -134,6 +135,7 @@ impl Scale<'_> {
             Figure::ReadersWait => Measure::ReadersBlocked,
             Figure::PeakLag => Measure::PeakLag,
             Figure::Lost => Measure::Lost,
+            Figure::Abandoned => Measure::Abandoned,
             Figure::Duplicated => Measure::Duplicated,
             Figure::Reordered => Measure::Reordered,
             Figure::SkippedOffsets => Measure::OffsetsSkipped,
@@ -158,6 +160,8 @@ impl Scale<'_> {
             Figure::PeakLag if runs.iter().all(|it| it.toll.seconds_behind == 0.0) => return None,
             Figure::PeakLag => (0.05 * larger).max(RECORDS_MIN),
             Figure::SecondsBehind => (0.05 * larger).max(5.0),
+            // A restart abandons the few records that are in flight.
+            Figure::Abandoned => second.max(0.1 * larger).max(RECORDS_MIN),
             Figure::UnderReplicated => 1.0,
             _ => (0.1 * larger).max(1.0),
         };
@@ -178,9 +182,10 @@ impl Scale<'_> {
     /// follows a cost, and every harm to records is listed.
     pub(super) fn effects(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
         use Figure as F;
-        const HARMS: [F; 5] = [
+        const HARMS: [F; 6] = [
             F::Missed,
             F::Lost,
+            F::Abandoned,
             F::Duplicated,
             F::Reordered,
             F::SkippedOffsets,

@@ -54,6 +54,8 @@ fn phrase(effect: &Effect) -> String {
         (Figure::Missed | Figure::Lost, true) => format!("saved {records}"),
         (Figure::Missed, false) => format!("cost {records}"),
         (Figure::Lost, false) => format!("lost {records}"),
+        (Figure::Abandoned, true) => format!("kept {records} from being abandoned"),
+        (Figure::Abandoned, false) => format!("abandoned {records}"),
         (Figure::Late, true) => format!("kept {records} on time"),
         (Figure::Late, false) => format!("made {records} late"),
         (Figure::ReadersWait, true) => format!("cut the readers' wait by {seconds} s"),

@@ -117,19 +117,26 @@ impl Victims<'_> {
             let subject = self.subject(&subjects, ["has", "have"]);
             let participle = self.words[1];
             let quiet = now.since(period.to);
+            let has_recovered = (RECOVERY <= quiet || (is_over && PRECISION <= quiet))
+                && subjects.iter().all(|&it| self.works_after(it, period.to));
+            // A group is observed once a second, and was still behind at the end of its period.
+            let is_group = matches!(subjects[0], Subject::Group(_));
+            let at = period.to + if is_group { PRECISION } else { SimSpan::ZERO };
+            let reason = self
+                .reason(problems, at)
+                .filter(|_| has_recovered && !is_group);
+            // A lesson tells how it ends, but not what in the cluster has ended it.
+            if self.run.follows_its_lesson() && reason.is_none() {
+                continue;
+            }
+
             if quiet < PRECISION {
                 rows.push(Row::new(
                     now,
                     Kind::Recovery,
                     &format!("{subject} not {participle}"),
                 ));
-            } else if (RECOVERY <= quiet || is_over)
-                && subjects.iter().all(|&it| self.works_after(it, period.to))
-            {
-                // A group is observed once a second, and was still behind at the end of its period.
-                let is_group = matches!(subjects[0], Subject::Group(_));
-                let at = period.to + if is_group { PRECISION } else { SimSpan::ZERO };
-                let reason = self.reason(problems, at).filter(|_| !is_group);
+            } else if has_recovered {
                 let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
                 rows.push(Row::new(at, Kind::Recovery, &text));
                 recovered = Some(at);

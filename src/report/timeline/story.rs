@@ -3,32 +3,33 @@
 use super::{Kind, Row};
 use crate::compact::{Sort, SortedSet, push_new};
 use crate::experiment::replay::bottleneck::Bottleneck;
-use crate::experiment::replay::causes::{Causes, Conclusion};
-use crate::experiment::replay::chains::Explained;
+use crate::experiment::replay::causes::{Attribution, Causes, Conclusion};
 use crate::experiment::replay::findings::{Findings, TestedFinding};
 use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
-use crate::insight::diagnosis::warning::WarningKind;
-use crate::insight::diagnosis::why::{Link, Mechanism};
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::why::{Explanation, Link, Mechanism};
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::remedy::Remedy;
 use crate::session::Session;
-use crate::session::faults::Fault;
 use crate::session::faults::triggers::Kind as TriggerKind;
+use crate::session::faults::{self, Fault};
 use crate::sim::time::SimTime;
 
-/// The most links that become steps of the main problem. Other problems have one.
+/// The most links that become steps of a problem that is told in full. Any other has one.
 const STEPS_MAX: usize = 2;
 /// The most commands that have rows as the causes of one problem.
 const CAUSES_MAX: usize = 3;
 
+#[derive(Clone)]
 pub(in crate::report) struct Story<'a> {
     run: &'a Session,
     findings: &'a Findings,
     harm: ProblemHarm,
-    explained: &'a Explained,
+    cause: &'a Explanation,
+    attribution: Attribution,
     causes: &'a Causes,
     faults: Vec<&'a Fault>,
     /// `None` for a finding that the scenario intends.
@@ -45,7 +46,8 @@ impl<'a> Story<'a> {
             run,
             findings,
             harm: tested.lead().clone(),
-            explained: &tested.explained,
+            cause: &tested.explained.cause,
+            attribution: tested.explained.attribution,
             causes: &tested.causes,
             faults: tested.faults.iter().collect(),
             tested: Some(tested),
@@ -62,25 +64,70 @@ impl<'a> Story<'a> {
             run,
             findings,
             harm: ProblemHarm::of(&tested.finding, tested.finding.main),
-            explained: &tested.explained,
+            cause: &tested.explained.cause,
+            attribution: tested.explained.attribution,
             causes: &tested.causes,
             faults: Vec::from_iter(fault.map(|it| &findings.faults[it])),
             tested: None,
         }
     }
 
-    /// In time order. Only the main problem has all its steps.
+    /// In time order. Only the main problem has all its steps, unless a lesson explains it.
     pub(in crate::report) fn rows(&self, is_main: bool) -> Vec<Row> {
-        let mut links = self.links();
+        let is_full = is_main && !self.run.follows_its_lesson();
         let mut rows = self.commands();
+        rows.extend(self.steps(is_full, self.faults.is_empty() && rows.is_empty()));
+        let earlier = self.before_action().filter(|_| is_full);
+        rows.extend(earlier.iter().flat_map(|it| it.steps(is_full, false)));
+        rows.stable_sort_by_key(|it| it.at);
+        rows
+    }
+
+    /// If its chain ends at an action: the same story of a harm whose chain ends at a cause.
+    fn before_action(&self) -> Option<Self> {
+        let Findings {
+            faults, response, ..
+        } = self.findings;
+        let is_action = |cause: &Explanation| {
+            Some(response.has(&faults[faults::find(faults, cause.command()?)?].commands[0]))
+        };
+        let harms = self
+            .tested
+            .filter(|_| is_action(self.cause) == Some(true))?
+            .problem
+            .harms
+            .iter();
+        let mut parts = harms.flat_map(|harm| harm.parts.iter().map(move |it| (harm, it)));
+        let (harm, part) =
+            parts.find(|(_, it)| !it.is_minor() && is_action(&it.cause) == Some(false))?;
+        Some(Self {
+            harm: ProblemHarm {
+                parts: vec![part.clone()],
+                ..harm.clone()
+            },
+            cause: &part.cause,
+            faults: Vec::from_iter(
+                part.cause
+                    .command()
+                    .and_then(|it| Some(&faults[faults::find(faults, it)?])),
+            ),
+            ..self.clone()
+        })
+    }
+
+    /// The steps of its chain. If it `needs_cause`, the first is that.
+    #[expect(clippy::fn_params_excessive_bools, reason = "they are independent")]
+    fn steps(&self, is_full: bool, needs_cause: bool) -> Vec<Row> {
+        let mut links = self.links();
+        let mut rows = Vec::new();
         let harm = self.harm_row(&mut links);
-        if self.faults.is_empty() && rows.is_empty() {
+        if needs_cause {
             rows.extend(self.standing_cause(&mut links, harm.as_ref()));
         }
 
-        let buffer = self.buffer_row().filter(|_| is_main);
+        let buffer = self.buffer_row().filter(|_| is_full);
         links.retain(|&(_, it)| !is_full_buffer(it) || buffer.is_none());
-        links.truncate(if is_main { STEPS_MAX } else { 1 });
+        links.truncate(if is_full { STEPS_MAX } else { 1 });
         let mut steps: Vec<_> = links
             .iter()
             .map(|&(link, it)| self.step(link, it))
@@ -92,14 +139,13 @@ impl<'a> Story<'a> {
 
         // A delay needs no row of its own where a step shows it.
         let is_counted = matches!(self.harm.symptom, Symptom::Records(_));
-        let is_needed = is_counted || (is_main && steps.is_empty() && buffer.is_none());
-        if is_counted && !is_main {
+        let is_needed = is_counted || (is_full && steps.is_empty() && buffer.is_none());
+        if is_counted && !is_full {
             steps.clear();
         }
         rows.extend(steps);
         rows.extend(buffer);
         rows.extend(harm.filter(|_| is_needed));
-        rows.stable_sort_by_key(|it| it.at);
         rows
     }
 
@@ -109,17 +155,26 @@ impl<'a> Story<'a> {
         times.min().unwrap_or_default()
     }
 
-    /// When its harm began, or the end of the run if only that shows it.
+    /// When its harm began. If only the end of the run shows that, it is when its victims' last
+    /// trouble did.
     fn onset(&self) -> SimTime {
         let parts = self.harm.parts.iter().filter(|it| !it.is_minor());
-        let first = parts.map(|it| it.first).min();
-        first.unwrap_or(self.harm.main().first).max(self.began())
+        let main = self.harm.main();
+        let first = parts.map(|it| it.first).min().unwrap_or(main.first);
+        let trouble = main
+            .victims
+            .iter()
+            .filter_map(|&it| self.run.insight().trouble_of(it).last());
+        let is_undated =
+            first == self.run.now() && !matches!(self.harm.symptom, Symptom::Records(_));
+        let since = trouble.map(|it| it.from).min().filter(|_| is_undated);
+        since.unwrap_or(first).max(self.began())
     }
 
     /// The links that are part of the way in which the harm comes about, from the root on.
     fn links(&self) -> Vec<(&'a Link, Mechanism)> {
         let symptom = self.harm.symptom;
-        let cause = &self.explained.cause;
+        let cause = self.cause;
         let mut links: Vec<_> = cause.notable().collect();
         // The result states a hazard, because that is about the end.
         if matches!(symptom, Symptom::Ending(_)) && !links.is_empty() {
@@ -142,17 +197,18 @@ impl<'a> Story<'a> {
             Mechanism::SlowBroker(_) => has(Remedy::RepairBroker),
             Mechanism::Failover => has(Remedy::RepairBroker),
             Mechanism::Overload(_) => has(Remedy::LowerRate),
-            Mechanism::Condition(kind @ WarningKind::SkewedPartitions, _) => {
-                self.harm.symptom == Symptom::Warning(kind)
-                    && self.explained.cause.notable().count() > 1
-            }
+            Mechanism::SlowConsumers => has(Remedy::FasterConsumers),
+            Mechanism::Condition(
+                kind @ (WarningKind::SkewedPartitions | WarningKind::LagGrows),
+                _,
+            ) => self.harm.symptom == Symptom::Warning(kind) && self.cause.notable().count() > 1,
             _ => false,
         }
     }
 
     /// The first sighting of a link's mechanism, in any chain from the same root.
     fn step(&self, link: &Link, mechanism: Mechanism) -> Row {
-        let cause = &self.explained.cause;
+        let cause = self.cause;
         let harms = self.tested.iter().flat_map(|it| &it.problem.harms);
         let parts = harms.flat_map(|it| &it.parts).map(|it| &it.cause);
         let victims = self.harm.main().producers();
@@ -184,10 +240,13 @@ impl<'a> Story<'a> {
             Symptom::Records(Measure::Failed) => ("records", "fail".to_owned()),
             Symptom::Records(Measure::Refused) => ("send() calls", "are refused".to_owned()),
             Symptom::Records(measure) => ("records", format!("are {}", measure.label())),
-            Symptom::Late | Symptom::Backlogged => ("records", "are late".to_owned()),
+            Symptom::Late | Symptom::Backlogged | Symptom::Stuck => {
+                ("records", "are late".to_owned())
+            }
             Symptom::Unsent => ("records", "go unsent".to_owned()),
-            Symptom::Stuck => ("records", "are stuck".to_owned()),
-            Symptom::Warning(_) | Symptom::Ending(_) | Symptom::Expectations => return None,
+            Symptom::Warning(_) | Symptom::Ending(_) | Symptom::Expectations => {
+                return self.lag_row();
+            }
         };
         let is_counted = matches!(self.harm.symptom, Symptom::Records(_));
         let direct = links.pop_if(|(it, _)| is_counted && it.sighting().is_none());
@@ -209,6 +268,21 @@ impl<'a> Story<'a> {
             reason.unwrap_or_default()
         );
         Some(Row::new(self.onset(), Kind::Step, &text))
+    }
+
+    /// When a group fell behind.
+    fn lag_row(&self) -> Option<Row> {
+        let victim @ Subject::Group(group) = *self.harm.main().victims.first()? else {
+            return None;
+        };
+        let mut periods = self.run.insight().trouble_of(victim).iter();
+        let period = periods.find(|it| self.began() <= it.from)?;
+        let name = names::group(self.run.simulation().config(), group);
+        Some(Row::new(
+            period.from,
+            Kind::Step,
+            &format!("`{name}` falls behind"),
+        ))
     }
 
     /// When a victim's buffer was first full, if the problem has filled it.
@@ -240,7 +314,7 @@ impl<'a> Story<'a> {
     fn commands(&self) -> Vec<Row> {
         let all = &self.findings.faults;
         let causes = self.causes;
-        let attribution = self.explained.attribution;
+        let attribution = self.attribution;
         let (joint, label): (Vec<_>, _) = match &causes.conclusion {
             Conclusion::Together(needed) => (needed.clone(), "needed together"),
             Conclusion::Enough(each) => (each.iter().map(|it| it.0).collect(), "enough by itself"),
@@ -293,7 +367,7 @@ impl<'a> Story<'a> {
     fn verdict(&self, commands: usize) -> String {
         // If the chain ends at a setting, the commands that change settings are its cause. Others
         // only set off what it allows.
-        let cause = &self.explained.cause;
+        let cause = self.cause;
         let is_outside_chain = cause.command().is_none()
             && cause.notable().next().is_some()
             && !self.faults.iter().any(|it| it.is_setting());
@@ -303,7 +377,7 @@ impl<'a> Story<'a> {
             "cause"
         };
 
-        let attribution = self.explained.attribution;
+        let attribution = self.attribution;
         let is_untested = self.causes.conclusion == Conclusion::Untested
             || attribution
                 .fault
@@ -341,8 +415,9 @@ impl<'a> Story<'a> {
     fn standing_cause(&self, links: &mut Vec<(&Link, Mechanism)>, harm: Option<&Row>) -> Vec<Row> {
         let bottleneck = self.tested.map(|it| &it.bottleneck);
         let verdict = match bottleneck {
-            Some(Bottleneck::Unconfirmed) => "cause not confirmed".to_owned(),
-            _ => format!("{} cause", self.article(1)),
+            Some(Bottleneck::Unconfirmed) => Some("cause not confirmed".to_owned()),
+            Some(Bottleneck::Found(_)) => Some(format!("{} cause", self.article(1))),
+            Some(Bottleneck::Untested) | None => None,
         };
         let times = links.iter().map(|&(link, it)| self.step(link, it).at);
         let first = times
@@ -352,7 +427,7 @@ impl<'a> Story<'a> {
 
         let mut triggers = self.run.triggers();
         triggers.retain(|it| it.kind == TriggerKind::Load && it.at <= first);
-        let is_about_load = self.explained.cause.mechanisms().any(is_about_load);
+        let is_about_load = self.cause.mechanisms().any(is_about_load);
         let mut cause = match (&triggers[..], links.first().copied()) {
             ([step], _) if is_about_load => {
                 links.retain(|it| !matches!(it.1, Mechanism::Overload(_)));
@@ -373,7 +448,7 @@ impl<'a> Story<'a> {
             }
             _ => return Vec::new(),
         };
-        cause.verdict = Some(verdict);
+        cause.verdict = verdict;
 
         let second = bottleneck.and_then(|it| it.binding()?.second.as_ref());
         let second = second.map(|it| Row {
@@ -411,7 +486,6 @@ const fn explains(mechanism: Mechanism, symptom: Symptom) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::insight::diagnosis::warning::Subject;
 
     #[test]
     fn a_full_buffer_explains_only_the_records_that_it_keeps_out() {

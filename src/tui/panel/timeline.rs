@@ -11,7 +11,7 @@ use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
 
 /// On a wider screen, a verdict would be far from its row.
-const CELLS_MAX: u16 = 100;
+const CELLS_MAX: u16 = 120;
 /// The lines of a picture that its timeline leaves to the panes.
 const PANE_LINES: u16 = 16;
 
@@ -28,6 +28,10 @@ pub(super) fn lines(
         Kind::Action => styles.text.accent,
         Kind::Step | Kind::Recovery => styles.text.plain,
     };
+    let mut timeline = timeline.clone();
+    for row in &mut timeline.rows {
+        row.text.retain(|it| it != '`');
+    }
     let mut lines = timeline.lines(width.min(CELLS_MAX).into(), theme.charset == Charset::Ascii);
     if lines.len() > most {
         lines.retain(|(kind, _)| *kind != Kind::Step);

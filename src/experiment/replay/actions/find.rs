@@ -1,6 +1,8 @@
 //! Tells a run's actions from its causes. An action is a command that an operator could give, after
 //! the incident has begun.
 
+use std::mem::discriminant;
+
 use super::{Action, Credit};
 use crate::experiment::replay::causes::Conclusion;
 use crate::experiment::replay::problem::TestedProblem;
@@ -13,10 +15,12 @@ use crate::sim::command::operation::meaning::Effect;
 use crate::sim::command::property::Property;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
 use crate::sim::config::Peer;
-use crate::sim::time::SimTime;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// Any further actions are measured together with the last of these.
 const ACTIONS_MAX: usize = 6;
+/// The longest time between two restarts of one rollout.
+const ROLLOUT_PAUSE: SimSpan = SimSpan::from_seconds(60);
 
 /// The actions so far, with no credit yet.
 pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem]) -> Vec<Action> {
@@ -91,7 +95,10 @@ fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
                 | Command::Consumer(_, ConsumerFault::Restart)
         )
     });
+    let kinds = [last, command].map(|it| it.operation.commands.first().map(discriminant));
     let is_rollout = restarts
+        && kinds[0] == kinds[1]
+        && command.at <= last.at + ROLLOUT_PAUSE
         && action
             .commands
             .iter()

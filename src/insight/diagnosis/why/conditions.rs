@@ -66,7 +66,7 @@ impl<'a> Context<'a> {
             }
             _ => seen.map_or(Cause::Unknown, |it| self.symptom_cause(&it)),
         };
-        let general = || Cause::Root(Link::now(definition.cause.to_owned()));
+        let general = || Cause::remark(Link::now(definition.cause.to_owned()));
         (link, cause.or_else(general))
     }
 
@@ -140,7 +140,7 @@ impl<'a> Context<'a> {
                 WarningKind::HeapPressure => self.churning_producer(),
                 _ => Cause::Unknown,
             };
-            churn.or_else(|| Cause::Root(Link::now(condition.definition().cause.to_owned())))
+            churn.or_else(|| Cause::remark(Link::now(condition.definition().cause.to_owned())))
         };
         let cause = crash.map_or_else(
             || attribute_to(change).or_else(setting),

@@ -307,7 +307,8 @@ impl<'a> Context<'a> {
                 .find(|&it| self.is_unavailable(it));
             let unavailable = unavailable.filter(|_| self.simulation.hanging_transactions() == 0);
             let cause = unavailable.map_or(Effect::Hanging(partition), Effect::Unavailable);
-            return (Link::now(text), Cause::Effect(cause));
+            let brief = format!("read_committed consumers of {name} are blocked");
+            return (Link::now(text).briefly(brief), Cause::Effect(cause));
         };
         let shown = names::shown(&id.transactional_id);
         let text = format!(
@@ -341,7 +342,14 @@ impl<'a> Context<'a> {
                 .then_some(true)
         });
         let text = "the transaction is hanging; abort it with kafka-transactions.sh";
-        (Link::now(text.to_owned()), attribute_to(delay))
+        let brief = format!(
+            "a transaction hangs on {}",
+            names::partition(self.config(), partition)
+        );
+        (
+            Link::now(text.to_owned()).briefly(brief),
+            attribute_to(delay),
+        )
     }
 
     /// Skipped markers whose records do not have the outcome that was decided.

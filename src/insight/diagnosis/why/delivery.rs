@@ -61,12 +61,10 @@ impl Context<'_> {
             (Obstacle::Linger, _)
                 if matches!(wait(), Some((BlockedOn::Acks | BlockedOn::Reports, _))) =>
             {
-                Cause::setting(
-                    Mechanism::Linger,
-                    text()
-                        + ", and cannot fill while the application waits for each \
-                              acknowledgement",
-                )
+                let reason = "cannot fill while the application waits for each acknowledgement";
+                let link = Link::now(format!("{}, and {reason}", text()));
+                let link = link.briefly(format!("batches {reason}"));
+                Cause::Via(Mechanism::Linger, link, Box::new(Cause::Unknown))
             }
             (Obstacle::Linger, _) => {
                 Cause::setting(Mechanism::Linger, text() + &self.open_batches(producer))

@@ -126,7 +126,7 @@ impl Context<'_> {
         {
             let limit = format!("max.block.ms={}", java.max_block_ms);
             let link = Link::now(format!("send() gave up after {limit}"));
-            return cause.after(Mechanism::Reason, link.briefly(limit + " has passed"));
+            return cause.after(Mechanism::Reason, link.briefly(format!("{limit} is up")));
         }
         match self.expiry(producer) {
             Some(link)
@@ -181,7 +181,7 @@ impl Context<'_> {
         };
         let limit = limit.as_millis();
         let text = format!("no acknowledgement came in time ({key}={limit}){requests}");
-        Some(Link::now(text).briefly(format!("{key}={limit} has passed")))
+        Some(Link::now(text).briefly(format!("{key}={limit} is up")))
     }
 
     fn retriable(
@@ -535,9 +535,18 @@ impl Context<'_> {
             DuplicateCause::Application | DuplicateCause::EpochBump => Mechanism::Resend,
             _ => Mechanism::NoIdempotence,
         };
+        let is_retry = mechanism == Mechanism::NoIdempotence && how != DuplicateCause::Unknown;
+        let brief =
+            is_retry.then(|| format!("retries {} with enable.idempotence=false", how.words()));
         failed
             .map_or_else(|| self.retry(producer, Some(how), evidence), |it| it.0)
-            .after(mechanism, Link::now(text))
+            .after(
+                mechanism,
+                Link {
+                    brief,
+                    ..Link::now(text)
+                },
+            )
     }
 
     fn reordering(self, incident: &Incident, evidence: &Evidence) -> Explanation {

@@ -14,6 +14,7 @@ use crate::sim::Simulation;
 use crate::sim::command::Command;
 use crate::sim::config::Peer;
 use crate::sim::ids::{PartitionIndex, TopicIndex};
+use crate::sim::view::ProcessState;
 
 impl Insight {
     /// The load of a topic at the last sample; `None` with too few records to judge.
@@ -147,6 +148,24 @@ impl Context<'_> {
         warning.map_or(Cause::Unknown, |_| {
             Cause::Effect(Effect::Warned(kind, subject))
         })
+    }
+
+    /// Two ways in which the running producers of a topic place its keys.
+    pub(super) fn mixed_methods(self, topic: TopicIndex) -> Option<String> {
+        let simulation = self.simulation;
+        let keyed = placers(self.config(), topic).filter(|it| {
+            it.first_key().is_some()
+                && simulation.producer(it.producer).state != ProcessState::NotStarted
+        });
+        let mut methods = keyed.map(|it| {
+            let name = names::service_of(simulation, it.producer);
+            (name, it.current(simulation).placing.method(it.first_key()))
+        });
+        let (first, one) = methods.next()?;
+        let (second, other) = methods.find(|it| it.1 != one)?;
+        Some(format!(
+            "`{first}` places keys by {one}, and `{second}` by {other}"
+        ))
     }
 
     /// Why keys of a topic have changed their partition.

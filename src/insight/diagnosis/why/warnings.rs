@@ -4,6 +4,7 @@ use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Link};
 use crate::insight::diagnosis::warning::{Subject, Warning, WarningKind as Kind};
 use crate::insight::observation::metrics::reading::of_topic;
+use crate::insight::observation::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::GroupIndex;
 use crate::sim::time::SimSpan;
@@ -148,6 +149,20 @@ impl<'a> Context<'a> {
             }
             _ => Cause::Unknown,
         };
-        (Link::now(text), cause)
+        let brief = match (subject, kind) {
+            (Subject::Topic(it), Kind::MixedHashing) => self.mixed_methods(it),
+            (Subject::Topic(it), Kind::SplitKeys) => {
+                let name = names::topic(self.config(), it);
+                Some(format!("keys of `{name}` reach a second partition"))
+            }
+            _ => None,
+        };
+        (
+            Link {
+                brief,
+                ..Link::now(text)
+            },
+            cause,
+        )
     }
 }

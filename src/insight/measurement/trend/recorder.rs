@@ -38,7 +38,7 @@ pub(crate) struct ProducerCurves {
     pub(crate) last_ack: SimTime,
     /// When its records were late, failed or went unsent.
     pub(crate) trouble: Periods,
-    /// Its records that had failed or gone unsent by the last reading.
+    /// The most records that a reading has found to have failed or gone unsent.
     missed: u64,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
@@ -216,7 +216,8 @@ impl Curves {
             let tally = account.tally;
             let stalled = unsent.missed().saturating_sub(unsent.excusable());
             let missed = tally.failed() + tally.refused + tally.abandoned() + stalled;
-            if std::mem::replace(&mut curves.missed, missed) < missed {
+            if curves.missed < missed {
+                curves.missed = missed;
                 curves.trouble.note_trouble(simulation.now());
             }
         }
