@@ -254,7 +254,8 @@ remedies! {
         advice: "Remove the ACL that denies the request, because no grant overrides it.",
     }
     RewindOffsets: Setting {
-        advice: "Reset the group's offsets to where they were, while the records are retained.",
+        advice: "Do not move a group's offsets past records that it needs. To undo that, reset \
+            them to where they were, while the records are retained.",
     }
     DedicatedControllers: Hardware {
         advice: "Restore a majority of the controllers, and run them apart from the brokers.",

@@ -28,6 +28,7 @@ use crate::remedy::{self, Approach, Remedy};
 use crate::scenario::Scenario;
 use crate::scenario::lesson::{self, Suggestion};
 use crate::scenario::secrets::redact_override;
+use crate::secrets::masked;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::sim::fact::symptom::SymptomKind;
@@ -130,7 +131,8 @@ impl Fix {
     fn advice_for(&self, remedy: Remedy) -> String {
         match (remedy, &self.ended_at, &self.response) {
             (Remedy::RollBack | Remedy::RemoveDenial | Remedy::GrantAccess, Some(at), _) => {
-                format!("Do not repeat the configuration change. It ended at {at}.")
+                let name = self.omitted[0].name(|it| format!("`{}`", masked(it)));
+                format!("Do not repeat {name}, which ended at {at}.")
             }
             (.., Some(response)) => response.clone(),
             _ => remedy.advice().to_owned(),

@@ -19,6 +19,7 @@ use crate::text::wrap;
 
 /// The width of the indentation and the label.
 const LABEL_COLUMNS: usize = 11;
+const NO_FIX: &str = "No setting is known to help.";
 
 pub(super) struct Answer<'a> {
     report: &'a Report,
@@ -176,6 +177,7 @@ impl<'a> Section<'a> {
         let (advice, better) = match tested.proposed_fix() {
             Some(trial) if trial.fix.is_last_resort() => (better, None),
             Some(_) => (None, better),
+            None if tested.trials.is_empty() && tested.advice.is_empty() => (Some(NO_FIX), None),
             None => (tested.advice.first().map(|it| it.advice()), None),
         };
         let replays = report.replays(tested.lead().symptom, &tested.causes);
@@ -275,6 +277,7 @@ impl<'a> Section<'a> {
             None if fixes.any(|it| it.relieved.contains(&symptom)) => {
                 Some("The same fix helps.".to_owned())
             }
+            _ if self.advice == Some(NO_FIX) => None,
             _ => self.fix(),
         };
         row(text, "Fix", &fix.unwrap_or_default());

@@ -181,9 +181,11 @@ impl Tried<'_> {
     }
 }
 
-/// The table of a trial in one line, such as `failed 80 → 0; late 5 → 90`.
+/// A trial's aim and the figures that it changes, such as `failed 80 → 0; late 5 → 90`.
 pub(super) fn inline(trial: &Trial) -> Option<String> {
-    let rows: Vec<_> = trial.table.iter().map(|it| it.text("→")).collect();
+    let rows = trial.table.iter().enumerate();
+    let changed = rows.filter(|(index, it)| *index == 0 || it.shown[0] != it.shown[1]);
+    let rows: Vec<_> = changed.map(|(_, it)| it.text("→")).collect();
     (!rows.is_empty()).then(|| rows.join("; "))
 }
 

@@ -51,6 +51,8 @@ pub(crate) struct Row {
     pub(crate) verdict: Option<String>,
     /// The figures behind the verdict of an action.
     effects: Vec<Effect>,
+    /// In a picture, this ties an action to its mark, where no label may fit.
+    number: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -72,6 +74,7 @@ impl Row {
             note: None,
             verdict: None,
             effects: Vec::new(),
+            number: None,
         }
     }
 
@@ -110,7 +113,15 @@ impl Timeline {
         if findings.response.actions.is_empty() {
             return Self::default();
         }
-        Self::of(run, &findings, &Description::all(&findings, run, &summary))
+        let mut timeline = Self::of(run, &findings, &Description::all(&findings, run, &summary));
+        let actions = timeline
+            .rows
+            .iter_mut()
+            .filter(|it| it.kind == Kind::Action);
+        for (number, row) in (1..).zip(actions) {
+            row.number = Some(number);
+        }
+        timeline
     }
 
     /// The changes of a time axis, with each action and its effect in place of its commands.
@@ -123,7 +134,9 @@ impl Timeline {
                 .verdict
                 .iter()
                 .flat_map(|it| names.iter().map(move |name| format!("{name}: {it}")));
-            let labels = verdict.take(2).chain(names.iter().cloned()).collect();
+            let labels = verdict.take(2).chain(names.iter().cloned());
+            let labels = labels.map(|it| row.numbered(&it));
+            let labels = labels.chain(row.number.map(|it| it.to_string())).collect();
             changes.retain(|it| it.is_action || it.from != row.at || self.has_cause_at(row.at));
             changes.push(Change {
                 is_action: true,
@@ -162,28 +175,33 @@ impl Timeline {
                 .filter(|it| !run.follows_its_lesson() || it.affects_clients());
             rows.splice(..0, actions.map(|it| actions::row(it, run.clock())));
             rows.extend(others(run, findings, &causes, &rows));
+            rows = distinct(rows);
             let problems: Vec<_> = told.iter().map(|&(it, _)| it).collect();
             rows.extend(recovery::rows(run, &problems, &rows));
-        }
-
-        // Problems can have a cause or a step in common.
-        let mut distinct: Vec<Row> = Vec::new();
-        rows.stable_sort_by_key(|it| (it.at, !it.is_command));
-        for row in rows {
-            let is_same = |it: &Row| {
-                it.text == row.text
-                    && (it.at == row.at
-                        || (!row.is_command && row.kind == Kind::Step && it.kind == Kind::Step))
-            };
-            if !distinct.iter().any(is_same) {
-                distinct.push(row);
-            }
+            rows.stable_sort_by_key(|it| (it.at, !it.is_command));
         }
         Self {
             clock: run.clock(),
-            rows: distinct,
+            rows,
         }
     }
+}
+
+/// In time order. Problems can have a cause or a step in common.
+fn distinct(mut rows: Vec<Row>) -> Vec<Row> {
+    let mut distinct: Vec<Row> = Vec::new();
+    rows.stable_sort_by_key(|it| (it.at, !it.is_command));
+    for row in rows {
+        let is_same = |it: &Row| {
+            it.text == row.text
+                && (it.at == row.at
+                    || (!row.is_command && row.kind == Kind::Step && it.kind == Kind::Step))
+        };
+        if !distinct.iter().any(is_same) {
+            distinct.push(row);
+        }
+    }
+    distinct
 }
 
 /// The commands that have no row yet, but that a reader needs: those with a note, those that end a

@@ -11,7 +11,6 @@ use crate::insight::verdict::caveat::{Caveat, CaveatKind, Refusal};
 use crate::insight::verdict::expect::expectation::Check;
 use crate::insight::verdict::expect::judge::blind_spots;
 use crate::remedy::Remedy;
-use crate::scenario::document::short_time;
 use crate::secrets::masked;
 use crate::sim::RETENTION_DELAY;
 use crate::sim::command::Command;
@@ -106,7 +105,7 @@ impl Session {
         // The end of a `--for` only restores a value.
         let given = settings.filter(|&(&at, _)| self.is_live() || self.has_command_at(at));
         given.map(|(&at, key)| {
-            let summary = format!("{key}, set at {}, is not simulated", short_time(at));
+            let summary = format!("{key}, set at {}, is not simulated", self.clock().at(at));
             let detail = "on a real cluster, it can limit or delete traffic";
             Caveat::new(CaveatKind::CommandNotSimulated, &summary, detail).decisive_from(at)
         })
@@ -193,7 +192,7 @@ impl Session {
             .filter(|it| self.has_command_at(it.at))
             .map(|refusal| {
                 let line = masked(&render_operation(&refusal.operation, &self.names));
-                let summary = format!("`{line}` at {} was refused", short_time(refusal.at));
+                let summary = format!("`{line}` at {} was refused", self.clock().at(refusal.at));
                 let reason = refusal.reason.lines().next().unwrap_or_default();
                 let reason = reason.trim_end_matches('.');
                 Caveat {
@@ -264,13 +263,13 @@ impl Session {
     fn late_commands(&self) -> Vec<Caveat> {
         let detail = format!(
             "no record was written or read after {}",
-            short_time(self.insight.commands.last_traffic)
+            self.clock().at(self.insight.commands.last_traffic)
         );
         let caveats = self.late_faults().into_iter().map(|fault| {
             let summary = format!(
                 "`{}` at {} came after all traffic",
                 fault.line,
-                short_time(fault.at)
+                self.clock().at(fault.at)
             );
             Caveat::new(CaveatKind::CommandAfterTraffic, &summary, &detail).decisive_from(fault.at)
         });
@@ -340,7 +339,7 @@ impl Session {
             let summary = format!(
                 "`{}` at {} tested nothing",
                 fault.line,
-                short_time(fault.at)
+                self.clock().at(fault.at)
             );
             let (kind, detail) = match miss {
                 Miss::IdleBrokers => (

@@ -93,7 +93,7 @@ impl Fix {
 
     /// `` `acks=all` on producer `trips`, `min.insync.replicas=2` on topic `events` ``.
     pub(crate) fn label(&self) -> String {
-        let mut parts = Vec::from_iter(self.without(code));
+        let mut parts = Vec::new();
         for groups in self
             .targets()
             .chunk_by(|a, b| a.target.kind == b.target.kind)
@@ -115,7 +115,8 @@ impl Fix {
                 .sum();
             parts.extend((others > 0).then(|| format!("similar values on {others} more")));
         }
-        parts.join(", ")
+        let changes = (!parts.is_empty()).then(|| parts.join(", "));
+        Vec::from_iter(self.without(code).into_iter().chain(changes)).join(", and with ")
     }
 
     /// Each change from its value in `run` to the new one, with units and with its target:

@@ -162,8 +162,8 @@ impl Fix {
         }
     }
 
-    /// This fix with a setting that has no natural limit taken further in its direction; `None` if it
-    /// has no such setting.
+    /// This fix with a setting that has no natural limit taken further in its direction; `None` if
+    /// it has no such setting.
     pub(crate) fn stronger(&self) -> Option<Self> {
         let mut fix = self.clone();
         for shown in &mut fix.shown {

@@ -2,7 +2,8 @@
 //! with the first two, and so on, and an action's effect is the difference to the replay before.
 //! All faults stay.
 //!
-//! Leaving out one action at a time would credit neither of two that each end the outage.
+//! Leaving out one action at a time would credit neither of two that each end the outage, so that
+//! replay only qualifies the credit.
 
 mod find;
 
@@ -22,6 +23,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// A warning about a rebalance is raised within this time.
 const REBALANCE: SimSpan = SimSpan::from_seconds(60);
+/// The share of an action's effect by which the later actions must change it, for that to be told.
+const HINDSIGHT_SHARE: f64 = 0.25;
 
 /// What was done about an incident.
 #[derive(Clone, Debug, Default)]
@@ -30,6 +33,8 @@ pub(crate) struct Response {
     pub(crate) actions: Vec<Action>,
     /// The first figure in which the run differs from one without any action.
     pub(crate) total: Option<Effect>,
+    /// The records that were due without a response, and that an action kept from being offered.
+    pub(crate) shed: u64,
     /// In a run without a problem: the indexes of the faults that cause one without a response.
     pub(crate) averted: Vec<usize>,
 }
@@ -40,6 +45,9 @@ pub(crate) struct Action {
     /// Never empty.
     pub(crate) commands: Vec<Given>,
     pub(crate) credit: Credit,
+    /// Its main figure without it and with it while all other actions stay, if that tells another
+    /// story than its credit.
+    pub(crate) in_hindsight: Option<Effect>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -64,8 +72,44 @@ impl Action {
     }
 
     pub(crate) fn affects_clients(&self) -> bool {
-        let is_felt = |it: &Effect| it.figure != Figure::UnderReplicated;
+        let is_felt = |it: &Effect| it.figure != Figure::LackingReplicas;
         matches!(&self.credit, Credit::Effects(effects) if effects.iter().any(is_felt))
+    }
+
+    /// Compares the run with one `without` only this action, because its worth can depend on the
+    /// later ones. `main` is its effect in the incident's figure.
+    fn revise(&mut self, main: Option<Effect>, scale: Scale<'_>, without: &ReplayOutcome) {
+        let Credit::Effects(effects) = &self.credit else {
+            return;
+        };
+        let runs = [without, scale.actual];
+        if let Some(main) = main {
+            let nothing = Effect {
+                before: main.after,
+                is_open: false,
+                ..main
+            };
+            let later = scale.effect(main.figure, runs).unwrap_or(nothing);
+            let change = (main.before - main.after) - (later.before - later.after);
+            let is_other = HINDSIGHT_SHARE * main.size() < change.abs() && effects[0] == main;
+            self.in_hindsight = is_other.then_some(later);
+        } else if effects.is_empty() {
+            let overall = scale.effects(runs);
+            let is_needed = overall.first().is_some_and(Effect::is_gain);
+            self.credit = if is_needed {
+                Credit::Needed
+            } else {
+                Credit::Effects(overall)
+            };
+        } else if effects
+            .iter()
+            .all(|it| it.figure == Figure::LackingReplicas && it.is_gain())
+        {
+            let is_felt = |it: &Effect| it.is_gain() && it.figure != Figure::LackingReplicas;
+            if scale.effects(runs).first().is_some_and(is_felt) {
+                self.credit = Credit::Needed;
+            }
+        }
     }
 
     /// Its main effect, if that is a gain.
@@ -96,6 +140,36 @@ impl Response {
 
     pub(crate) fn has(&self, command: &Scheduled) -> bool {
         self.actions.iter().any(|it| it.has(command))
+    }
+}
+
+/// Damage can show only after a later action, as when a consumer starts at an offset that was
+/// reset. It goes to the action at which the problem's chain of causes ends.
+fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
+    let is_cause = |it: &Action| {
+        matches!(&problem.faults[..], [own] if it.has(&own.commands[0]))
+            && matches!(it.credit, Credit::Effects(_))
+    };
+    let Some(index) = actions.iter().position(is_cause) else {
+        return;
+    };
+    let measure = problem.lead().symptom.measure();
+    let is_own = |it: &mut Effect| {
+        it.figure.is_damage()
+            && !it.is_gain()
+            && measure.is_some()
+            && it.figure.measure() == measure
+    };
+    let mut credits = actions[index..]
+        .iter_mut()
+        .filter_map(|it| match &mut it.credit {
+            Credit::Effects(effects) => Some(effects),
+            _ => None,
+        });
+    if let Some(own) = credits.next()
+        && !own.iter_mut().any(is_own)
+    {
+        own.extend(credits.find_map(|it| it.extract_if(.., is_own).next()));
     }
 }
 
@@ -136,19 +210,22 @@ impl Replayer<'_> {
         }
 
         let actual = self.original();
-        let total = unaided.and_then(|unaided| {
-            let scale = Scale {
-                unaided: &unaided,
-                actual: &actual,
-                lead: problems.first().map(TestedProblem::lead).or(leads.first()),
-            };
-            let total = scale.effects([&unaided, &actual]).first().copied();
-            self.credit(&mut actions, scale, total.map(|it| it.figure));
-            total
+        let symptoms: Vec<_> = problems.iter().map(|it| it.lead().symptom).collect();
+        let scale = unaided.as_deref().map(|unaided| Scale {
+            unaided,
+            actual: &actual,
+            lead: problems.first().map(TestedProblem::lead).or(leads.first()),
+            symptoms: &symptoms,
         });
+        let total = scale.and_then(|it| it.effects([it.unaided, &actual]).first().copied());
+        scale.and_then(|it| self.credit(&mut actions, it, total.map(|it| it.figure)));
+        for problem in problems {
+            charge_cause(&mut actions, problem);
+        }
         Response {
             actions,
             total,
+            shed: scale.map_or(0, |it| it.shed(&actual)),
             averted,
         }
     }
@@ -224,26 +301,17 @@ impl Replayer<'_> {
             }
 
             let effects = scale.effects([&before, &after]);
-            let mut credit = None;
-            // What it is good for, or what it costs, may show only after a later action.
-            if in_main(&effects).is_none() && kept.contains(&false) {
+            let main = in_main(&effects);
+            actions[index].credit = Credit::Effects(effects);
+            if kept.contains(&false) {
                 let all = 0..actions.len();
                 let others: Vec<_> = all
-                    .map(|it| it != index && !reversals.contains(&it))
+                    .map(|it| it != index && (helps || !reversals.contains(&it)))
                     .collect();
-                let without = self.outcome_with(actions, &others)?;
-                let overall = scale.effects([&without, scale.actual]);
-                let decisive =
-                    in_main(&overall).or(overall.first().copied().filter(|_| effects.is_empty()));
-                credit = decisive.map(|it| {
-                    if it.is_gain() {
-                        Credit::Needed
-                    } else {
-                        Credit::Effects(overall)
-                    }
-                });
+                if let Some(without) = self.outcome_with(actions, &others) {
+                    actions[index].revise(main, scale, &without);
+                }
             }
-            actions[index].credit = credit.unwrap_or(Credit::Effects(effects));
             before = after;
         }
         Some(())
@@ -260,7 +328,9 @@ impl Replayer<'_> {
             .flat_map(|it| &it.commands[1..])
             .collect();
         let is_reversal = |&later: &usize| {
-            let Action { commands, credit } = &actions[later];
+            let Action {
+                commands, credit, ..
+            } = &actions[later];
             *credit == Credit::Untested && commands.iter().all(|it| undoing.contains(&&it.command))
         };
         (index + 1..actions.len()).filter(is_reversal).collect()

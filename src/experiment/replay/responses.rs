@@ -42,6 +42,7 @@ impl Replayer<'_> {
             unaided: &actual,
             actual: &actual,
             lead: Some(lead),
+            symptoms: &[],
         };
         let trials = fixes
             .into_iter()

@@ -3,7 +3,7 @@
 use super::outcome::ReplayOutcome;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
-use crate::insight::measurement::accounts::Delivery;
+use crate::insight::measurement::accounts::{Delivery, PartitionAccount};
 use crate::session::Session;
 
 /// Fewer records than this can differ with any change of timing.
@@ -14,6 +14,10 @@ pub(super) struct Toll {
     services: Vec<Service>,
     /// The seconds for which groups were behind, summed over the groups.
     seconds_behind: f64,
+    /// Whether a group is still behind at the end.
+    ends_behind: bool,
+    /// The replicas that are out of sync at the end.
+    lacking_replicas: usize,
     seconds: f64,
 }
 
@@ -38,10 +42,45 @@ pub(crate) enum Figure {
     Duplicated,
     Reordered,
     SkippedOffsets,
-    /// The amount of the worst problem, if no other figure measures that.
+    /// The amount of a problem that no other figure measures.
     Problem(Symptom),
-    /// The partitions that lack a replica at the end.
-    UnderReplicated,
+    LackingReplicas,
+}
+
+impl Figure {
+    /// The measure of a run that it is, if any.
+    pub(super) const fn measure(self) -> Option<Measure> {
+        Some(match self {
+            Self::ReadersWait => Measure::ReadersBlocked,
+            Self::PeakLag => Measure::PeakLag,
+            Self::Lost => Measure::Lost,
+            Self::Abandoned => Measure::Abandoned,
+            Self::Duplicated => Measure::Duplicated,
+            Self::Reordered => Measure::Reordered,
+            Self::SkippedOffsets => Measure::OffsetsSkipped,
+            _ => return None,
+        })
+    }
+
+    /// Whether it is about records that nothing brings back or puts right.
+    pub(super) const fn is_damage(self) -> bool {
+        matches!(
+            self,
+            Self::Lost
+                | Self::Abandoned
+                | Self::Duplicated
+                | Self::Reordered
+                | Self::SkippedOffsets
+                | Self::Problem(_)
+        )
+    }
+
+    const fn is_about_readers(self) -> bool {
+        matches!(
+            self,
+            Self::ReadersWait | Self::PeakLag | Self::SecondsBehind
+        )
+    }
 }
 
 /// A figure without an action and with it. Less is better.
@@ -50,6 +89,8 @@ pub(crate) struct Effect {
     pub(crate) figure: Figure,
     pub(crate) before: f64,
     pub(crate) after: f64,
+    /// Whether only the end of the run has kept `before` from growing.
+    pub(crate) is_open: bool,
 }
 
 impl Effect {
@@ -67,6 +108,9 @@ impl Toll {
         let accounts = run.accounts();
         let services = accounts.services().into_iter();
         let periods = accounts.groups.iter().flat_map(|it| it.trouble.all());
+        let simulation = run.simulation();
+        let partitions = run.insight().partitions().iter();
+        let partitions = partitions.map(|it| PartitionAccount::of(it, simulation));
         Self {
             services: services
                 .map(|(name, (first, account))| Service {
@@ -75,6 +119,12 @@ impl Toll {
                     is_paced: !run.simulation().is_unpaced(first),
                 })
                 .collect(),
+            ends_behind: periods
+                .clone()
+                .any(|it| run.now().since(it.to).as_seconds() < 1.0),
+            lacking_replicas: partitions
+                .map(|it| it.replicas.saturating_sub(it.in_sync))
+                .sum(),
             seconds_behind: periods.map(|it| it.to.since(it.from).as_seconds()).sum(),
             seconds: run.now().as_seconds().max(1.0),
         }
@@ -98,54 +148,65 @@ pub(super) struct Scale<'a> {
     pub(super) actual: &'a ReplayOutcome,
     /// The harm that describes the worst problem.
     pub(super) lead: Option<&'a ProblemHarm>,
+    /// The symptoms of all problems.
+    pub(super) symptoms: &'a [Symptom],
 }
 
 impl Scale<'_> {
-    fn missed(self, run: &ReplayOutcome) -> u64 {
+    /// The records that were due from a service and that it did not even offer.
+    fn shed_by(self, service: &Service) -> u64 {
         let [unaided, actual] = [self.unaided, self.actual].map(|it| &it.toll);
-        let of = |service: &Service| {
-            let Delivery {
-                offered, delivered, ..
-            } = service.delivery;
-            let due = match (service.is_paced, actual.has_paced_load()) {
-                (true, _) => unaided.offered_by(&service.name),
-                // Slowing a bulk load down for the sake of other services misses no record.
-                (false, true) => offered,
-                (false, false) => [unaided, actual]
-                    .map(|it| it.offered_by(&service.name))
-                    .into_iter()
-                    .fold(0, u64::max),
-            };
-            // Runs differ by the few records that are under way at their end.
-            let is_shed = due as f64 / actual.seconds < due.saturating_sub(offered) as f64;
-            (if is_shed { due } else { offered }) - delivered
+        let offered = service.delivery.offered;
+        let due = match (service.is_paced, actual.has_paced_load()) {
+            (true, _) => unaided.offered_by(&service.name),
+            // Slowing a bulk load down for the sake of other services misses no record.
+            (false, true) => offered,
+            (false, false) => [unaided, actual]
+                .map(|it| it.offered_by(&service.name))
+                .into_iter()
+                .fold(0, u64::max),
         };
-        run.toll.services.iter().map(of).sum()
+        // Runs differ by the few records that are under way at their end.
+        let shed = due.saturating_sub(offered);
+        if due as f64 / actual.seconds < shed as f64 {
+            shed
+        } else {
+            0
+        }
+    }
+
+    pub(super) fn shed(self, run: &ReplayOutcome) -> u64 {
+        run.toll.services.iter().map(|it| self.shed_by(it)).sum()
+    }
+
+    /// Nothing was due from an instance that an action has started, but what it delivers counts.
+    fn missed(self, run: &ReplayOutcome) -> u64 {
+        let known = &self.unaided.toll.services;
+        let services = run.toll.services.iter();
+        let original = services
+            .clone()
+            .filter(|it| known.iter().any(|own| own.name == it.name));
+        let offered: u64 = original.map(|it| it.delivery.offered).sum();
+        (offered + self.shed(run)).saturating_sub(services.map(|it| it.delivery.delivered).sum())
     }
 
     fn value(self, figure: Figure, run: &ReplayOutcome) -> f64 {
-        let measure = match figure {
-            Figure::Missed => return self.missed(run) as f64,
-            Figure::Late if !run.toll.has_paced_load() => return 0.0,
-            Figure::Late => {
-                return (run.amount(Symptom::Late) + run.amount(Symptom::Backlogged)) as f64;
-            }
-            Figure::SecondsBehind => return run.toll.seconds_behind,
-            Figure::Problem(symptom) => return run.amount(symptom) as f64,
-            Figure::ReadersWait => Measure::ReadersBlocked,
-            Figure::PeakLag => Measure::PeakLag,
-            Figure::Lost => Measure::Lost,
-            Figure::Abandoned => Measure::Abandoned,
-            Figure::Duplicated => Measure::Duplicated,
-            Figure::Reordered => Measure::Reordered,
-            Figure::SkippedOffsets => Measure::OffsetsSkipped,
-            Figure::UnderReplicated => Measure::UnderReplicated,
-        };
-        run.measures.value(measure).unwrap_or(0.0)
+        match figure {
+            Figure::Missed => self.missed(run) as f64,
+            Figure::Late if !run.toll.has_paced_load() => 0.0,
+            Figure::Late => (run.amount(Symptom::Late) + run.amount(Symptom::Backlogged)) as f64,
+            Figure::SecondsBehind => run.toll.seconds_behind,
+            Figure::Problem(symptom) => run.amount(symptom) as f64,
+            Figure::LackingReplicas => run.toll.lacking_replicas as f64,
+            _ => figure
+                .measure()
+                .and_then(|it| run.measures.value(it))
+                .unwrap_or(0.0),
+        }
     }
 
     /// `None` if the runs differ by no more than timing explains.
-    fn effect(self, figure: Figure, runs: [&ReplayOutcome; 2]) -> Option<Effect> {
+    pub(super) fn effect(self, figure: Figure, runs: [&ReplayOutcome; 2]) -> Option<Effect> {
         let [before, after] = runs.map(|it| self.value(figure, it));
         let larger = before.max(after);
         let toll = &self.actual.toll;
@@ -162,15 +223,22 @@ impl Scale<'_> {
             Figure::SecondsBehind => (0.05 * larger).max(5.0),
             // A restart abandons the few records that are in flight.
             Figure::Abandoned => second.max(0.1 * larger).max(RECORDS_MIN),
-            Figure::UnderReplicated => 1.0,
+            Figure::LackingReplicas => 1.0,
             _ => (0.1 * larger).max(1.0),
         };
         let effect = Effect {
             figure,
             before,
             after,
+            is_open: figure.is_about_readers() && after < before && runs[0].toll.ends_behind,
         };
-        (least <= effect.size()).then_some(effect)
+        // Records that get through at last reach their readers as a backlog, which is no cost.
+        let [fewer, more] = runs.map(|it| it.measures.value(Measure::Consumed).unwrap_or(0.0));
+        let is_released = figure.is_about_readers()
+            && !effect.is_gain()
+            && !self.hits_consumers()
+            && fewer + records(0.01) < more;
+        (least <= effect.size() && !is_released).then_some(effect)
     }
 
     fn hits_consumers(self) -> bool {
@@ -182,14 +250,6 @@ impl Scale<'_> {
     /// follows a cost, and every harm to records is listed.
     pub(super) fn effects(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
         use Figure as F;
-        const HARMS: [F; 6] = [
-            F::Missed,
-            F::Lost,
-            F::Abandoned,
-            F::Duplicated,
-            F::Reordered,
-            F::SkippedOffsets,
-        ];
         let mut figures = vec![
             F::Missed,
             F::Late,
@@ -200,11 +260,28 @@ impl Scale<'_> {
         if self.hits_consumers() {
             figures.rotate_left(2);
         }
-        figures.extend(&HARMS[1..]);
+        figures.extend([
+            F::Lost,
+            F::Abandoned,
+            F::Duplicated,
+            F::Reordered,
+            F::SkippedOffsets,
+        ]);
         let own = self.lead.map(|it| it.symptom);
-        let is_unmeasured = |it: &Symptom| matches!(it.class(), Class::Keys | Class::Risk);
-        figures.extend(own.filter(is_unmeasured).map(F::Problem));
-        figures.push(F::UnderReplicated);
+        let unmeasured = self.symptoms.iter().copied().filter(|&it| {
+            it.class() == Class::Keys || (it.class() == Class::Risk && Some(it) == own)
+        });
+        let is_counted = |it: &Symptom| {
+            figures
+                .iter()
+                .any(|own| own.measure().is_some() && own.measure() == it.measure())
+        };
+        let unmeasured: Vec<_> = unmeasured
+            .filter(|it| !is_counted(it))
+            .map(F::Problem)
+            .collect();
+        figures.extend(unmeasured);
+        figures.push(F::LackingReplicas);
 
         let mut all: Vec<_> = figures
             .iter()
@@ -221,11 +298,16 @@ impl Scale<'_> {
                 || lost.is_none_or(|lost| 2.0 * lost.size() < it.size())
         });
 
+        // A record that is missed instead of late was not on time.
+        if all.iter().any(|it| it.figure == F::Missed && !it.is_gain()) {
+            all.retain(|it| it.figure != F::Late || !it.is_gain());
+        }
+
         let first = all.first().map(|it| it.figure);
         let gain = all.iter().find(|it| it.is_gain()).map(|it| it.figure);
         all.retain(|it| {
             [first, gain].contains(&Some(it.figure))
-                || (HARMS.contains(&it.figure) && !it.is_gain())
+                || ((it.figure == F::Missed || it.figure.is_damage()) && !it.is_gain())
         });
         all
     }

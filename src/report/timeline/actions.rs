@@ -36,7 +36,19 @@ pub(super) fn row(action: &Action, clock: Clock) -> Row {
         Credit::Effects(effects) if effects.is_empty() => "no effect".to_owned(),
         Credit::Effects(effects) => {
             row.effects.clone_from(effects);
-            effects.iter().map(phrase).collect::<Vec<_>>().join(", ")
+            let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
+            if let Some(later) = &action.in_hindsight {
+                let figure = match later.size().round() as u64 {
+                    0 => "none".to_owned(),
+                    size if later.is_gain() == effects[0].is_gain() => number::count(size),
+                    _ => phrase(later, &[]),
+                };
+                append(
+                    &mut phrases[0],
+                    format_args!(" ({figure} given the later actions)"),
+                );
+            }
+            phrases.join(", ")
         }
         Credit::Needed => "needed by a later action".to_owned(),
         Credit::Reverses(at) => format!("counted with {}", clock.at(*at)),
@@ -46,11 +58,16 @@ pub(super) fn row(action: &Action, clock: Clock) -> Row {
     row
 }
 
-fn phrase(effect: &Effect) -> String {
+/// `all` are the effects of its action.
+fn phrase(effect: &Effect, all: &[Effect]) -> String {
     let size = effect.size().round() as u64;
-    let records = count(size, "record");
-    let seconds = number::count(size);
+    let records = bound(effect).to_owned() + &count(size, "record");
+    let seconds = bound(effect).to_owned() + &number::count(size);
+    let is_net = all
+        .iter()
+        .any(|it| matches!(it.figure, Figure::Lost | Figure::Abandoned) && !it.is_gain());
     match (effect.figure, effect.is_gain()) {
+        (Figure::Missed, true) if is_net => format!("saved a net {records}"),
         (Figure::Missed | Figure::Lost, true) => format!("saved {records}"),
         (Figure::Missed, false) => format!("cost {records}"),
         (Figure::Lost, false) => format!("lost {records}"),
@@ -72,15 +89,11 @@ fn phrase(effect: &Effect) -> String {
             format!("kept {} from being skipped", count(size, "offset"))
         }
         (Figure::SkippedOffsets, false) => format!("skipped {}", count(size, "offset")),
-        (Figure::UnderReplicated, true) if effect.after == 0.0 => {
+        (Figure::LackingReplicas, true) if effect.after == 0.0 => {
             "restored the replicas".to_owned()
         }
-        (Figure::UnderReplicated, true) => {
-            format!("restored the replicas of {}", count(size, "partition"))
-        }
-        (Figure::UnderReplicated, false) => {
-            format!("left {} under-replicated", count(size, "partition"))
-        }
+        (Figure::LackingReplicas, true) => format!("restored {}", count(size, "replica")),
+        (Figure::LackingReplicas, false) => format!("left {} out of sync", count(size, "replica")),
         (Figure::Problem(symptom), _) => {
             let [before, after] =
                 [effect.before, effect.after].map(|it| harms::value(symptom, it as u64));
@@ -89,11 +102,20 @@ fn phrase(effect: &Effect) -> String {
     }
 }
 
+const fn bound(effect: &Effect) -> &'static str {
+    if effect.is_open { "at least " } else { "" }
+}
+
 /// A sentence without a full stop, if the actions have changed what the incident cost.
 pub(in crate::report) fn without_response(response: &Response) -> Option<String> {
     let total = response.total?;
     let [unaided, actual] = [total.before, total.after].map(|it| number::count(it.round() as u64));
+    let unaided = bound(&total).to_owned() + &unaided;
     let outcome = match total.figure {
+        Figure::Missed if response.shed > 0 => format!(
+            "the run would have missed {unaided} records instead of {actual}, of which {} were shed",
+            number::count(response.shed)
+        ),
         Figure::Missed => {
             format!("the run would have missed {unaided} records instead of {actual}")
         }
@@ -102,7 +124,7 @@ pub(in crate::report) fn without_response(response: &Response) -> Option<String>
         Figure::ReadersWait => {
             format!("readers would have waited {unaided} s instead of {actual} s")
         }
-        Figure::PeakLag => format!("the lag would have peaked at {unaided} instead of {actual}"),
+        Figure::PeakLag => format!("the lag would have reached {unaided} instead of {actual}"),
         Figure::SecondsBehind => {
             format!("consumers would have been behind for {unaided} s instead of {actual} s")
         }

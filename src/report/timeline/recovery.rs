@@ -15,6 +15,8 @@ use crate::sim::time::{SimSpan, SimTime};
 const PRECISION: SimSpan = SimSpan::from_seconds(1);
 /// The longest time between an event in the cluster and the recovery that it explains.
 const AFTERMATH: SimSpan = SimSpan::from_seconds(2);
+/// Shorter trouble after a recovery, as at a change of leader, is no relapse.
+const RELAPSE_MIN: SimSpan = SimSpan::from_seconds(2);
 /// With more periods of trouble than this, only the end of the last is told.
 const PERIODS_MAX: usize = 3;
 
@@ -101,7 +103,7 @@ impl Victims<'_> {
 
         let mut rows = Vec::new();
         let mut recovered = None;
-        for (period, subjects) in periods {
+        for (period, mut subjects) in periods {
             let is_told = |since| {
                 others.iter().any(|it| {
                     it.kind != Kind::Recovery
@@ -109,14 +111,17 @@ impl Victims<'_> {
                         && !it.is_command
                 })
             };
+            let quiet = now.since(period.to);
             if recovered.is_some_and(|it| !is_told(it)) {
+                if period.to.since(period.from) < RELAPSE_MIN && PRECISION <= quiet {
+                    continue;
+                }
                 let text = self.subject(&subjects, ["is", "are"]) + " affected again";
                 rows.push(Row::new(period.from, Kind::Step, &text));
             }
 
             let subject = self.subject(&subjects, ["has", "have"]);
             let participle = self.words[1];
-            let quiet = now.since(period.to);
             let has_recovered = (RECOVERY <= quiet || (is_over && PRECISION <= quiet))
                 && subjects.iter().all(|&it| self.works_after(it, period.to));
             // A group is observed once a second, and was still behind at the end of its period.
@@ -131,6 +136,9 @@ impl Victims<'_> {
             }
 
             if quiet < PRECISION {
+                let last = |it| self.run.insight().trouble_of(it).last();
+                subjects.retain(|&it| last(it).is_some_and(|it| now.since(it.to) < PRECISION));
+                let subject = self.subject(&subjects, ["has", "have"]);
                 rows.push(Row::new(
                     now,
                     Kind::Recovery,

@@ -335,7 +335,7 @@ impl<'a> Story<'a> {
             push_new(&mut faults, fault);
         }
         faults.retain(|it| !self.findings.response.has(&it.commands[0]));
-        faults.stable_sort_by_key(|it| it.at);
+        faults.stable_sort_by_key(|&it| (it.at, all.iter().position(|own| own == it)));
 
         let own = self.verdict(faults.len());
         let verdict = |fault| {
@@ -407,7 +407,18 @@ impl<'a> Story<'a> {
             self.tested.is_some_and(|own| !std::ptr::eq(own, it))
                 && (it.faults.is_empty() || !is_own)
         });
-        if causes > 1 || has_other { "a" } else { "the" }
+        // The worst harm can be that of an action.
+        let main = self
+            .findings
+            .problems
+            .first()
+            .map_or(&[][..], |it| &it.faults);
+        let is_lesser = !main.is_empty() && main.iter().all(|it| response.has(&it.commands[0]));
+        if causes > 1 || has_other || is_lesser {
+            "a"
+        } else {
+            "the"
+        }
     }
 
     /// The cause of a problem that no command has: a step of the load, or the root of its chain.

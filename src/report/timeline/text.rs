@@ -25,9 +25,13 @@ impl Kind {
 impl Row {
     /// Its text, after its note.
     fn labelled(&self) -> String {
-        self.note
-            .as_ref()
-            .map_or_else(|| self.text.clone(), |it| format!("{it}: {}", self.text))
+        let note = self.note.as_ref().map(|it| format!("{it}: "));
+        self.numbered(&(note.unwrap_or_default() + &self.text))
+    }
+
+    pub(super) fn numbered(&self, label: &str) -> String {
+        let number = self.number.map(|it| format!("{it}. "));
+        number.unwrap_or_default() + label
     }
 }
 

@@ -198,7 +198,7 @@ fn a_scenario_without_a_lesson_gets_the_fixes_that_replays_confirm() {
         .type_in("E")
         .lacks("Wait for the replicas")
         .shows("Try acks=all")
-        .shows("lost records from 144 to 0")
+        .shows("lost 144 → 0")
         .press(&[ENTER]);
     let [before, after] = shown(&stage.text(), "lost").unwrap();
     assert!(before > 0.0 && after <= 0.0);

@@ -11,6 +11,7 @@ mod library;
 mod remedies;
 mod replays;
 mod sizes;
+mod timeline;
 
 use kdrill::scenario::{Overrides, Source, open};
 use kdrill::session::{Memory, Session};

@@ -112,7 +112,7 @@ fn a_stall_has_a_tested_cause_only_if_it_lasts_seconds() {
     assert!(replay("800ms").is_null());
     assert_eq!(
         replay("3s"),
-        "Without `broker pause 1 --for 3s` at 20 s, no record is late."
+        "Without `broker pause 1 --for 3s` at 20.0 s, no record is late."
     );
 }
 

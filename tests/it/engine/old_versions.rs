@@ -123,7 +123,7 @@ fn a_full_buffer_has_one_cause_and_its_released_metrics_in_every_version() {
         let run = format!("run no-memory-2.5.toml --set \"producer.app.version='{version}'\"");
         sandbox
             .run(&format!("{run} --headless --replay-budget 0"), 0)
-            .has("The cause is `link cut app *`")
+            .has("▼ link cut app *")
             .has("← buffer.memory of `app` is full");
 
         let csv = format!("{run} --format csv --metric producer.app.buffer*-total");

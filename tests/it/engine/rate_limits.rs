@@ -128,9 +128,9 @@ fn failures_name_the_limit_of_the_client_and_a_link_only_if_it_is_saturated() {
     let sandbox = Sandbox::empty();
     for (link, producer, limit) in [
         (SLOW, NO_RETRIES, "(retries=0)"),
-        (SLOW, EXPIRING, "(delivery.timeout.ms=9000)"),
-        (SLOW, RDKAFKA_EXPIRING, "(message.timeout.ms=5000)"),
-        (far, EXPIRING, "(delivery.timeout.ms=9000)"),
+        (SLOW, EXPIRING, "delivery.timeout.ms=9000 is up"),
+        (SLOW, RDKAFKA_EXPIRING, "message.timeout.ms=5000 is up"),
+        (far, EXPIRING, "delivery.timeout.ms=9000 is up"),
     ] {
         sandbox.write("link.toml", on_link(link, producer));
         let run = "run link.toml --headless --replay-budget 0";

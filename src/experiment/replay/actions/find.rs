@@ -71,6 +71,7 @@ pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem
             _ => actions.push(Action {
                 commands: vec![it],
                 credit,
+                in_hindsight: None,
             }),
         }
     }
@@ -115,16 +116,22 @@ struct Incident<'a> {
 impl Incident<'_> {
     /// The periods of the problems' harm, and of the clients' trouble if there is a problem.
     fn harm_periods(&self) -> impl Iterator<Item = (SimTime, SimTime)> {
-        let harms = self.problems.iter().flat_map(|it| &it.problem.harms);
-        let parts = harms.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
-        parts.flat_map(|part| {
-            let trouble = part
-                .victims
-                .iter()
-                .flat_map(|&it| self.run.insight().trouble_of(it));
-            trouble
-                .map(|it| (it.from, it.to))
-                .chain([(part.first, part.last)])
+        self.problems.iter().flat_map(|problem| {
+            let parts = problem.problem.harms.iter().flat_map(|it| &it.parts);
+            parts.filter(|it| !it.is_minor()).flat_map(|part| {
+                // Earlier trouble, as from routine work, is not part of the incident.
+                let began = problem
+                    .faults
+                    .iter()
+                    .map(|it| it.at)
+                    .fold(part.first, SimTime::min);
+                let victims = part.victims.iter();
+                let trouble = victims.flat_map(|&it| self.run.insight().trouble_of(it));
+                trouble
+                    .filter(move |it| began <= it.to)
+                    .map(|it| (it.from, it.to))
+                    .chain([(part.first, part.last)])
+            })
         })
     }
 
@@ -213,7 +220,13 @@ impl Incident<'_> {
                 self.is_ailing(Peer::Broker(broker), at)
             }
             [Command::Producer(producer, ProducerFault::Crash)] => {
-                self.is_ailing(Peer::Producer(producer), at)
+                let given = earlier.iter().flat_map(|it| &it.commands);
+                let mut steps = given.flat_map(|it| &it.command.operation.commands);
+                let starts_it = |step: &Command| match *step {
+                    Command::CloneProducer { clone, .. } => clone == producer,
+                    _ => false,
+                };
+                self.is_ailing(Peer::Producer(producer), at) || steps.any(starts_it)
             }
             _ => !self.is_injected(command),
         }

@@ -23,7 +23,7 @@ pub(super) fn of(
     let is_undelivered = |it: &&Symptom| it.class() == Class::Delivery;
     let has_share = rows.iter().any(|it| it.measure == Some(Measure::Delivered));
     let mut measures = Vec::new();
-    // The delivered share stands for several ways of missing records, beside the worst that remains.
+    // The delivered share stands for several ways of missing records, beside the worst one left.
     if [&before, &after]
         .iter()
         .any(|it| it.iter().filter(is_undelivered).count() > 1)
@@ -33,6 +33,10 @@ pub(super) fn of(
         measures.extend(before.iter().find(is_undelivered).and_then(measure_of));
     }
     measures.extend(after.iter().find(is_undelivered).and_then(measure_of));
+    let is_share = |it: &MeasuredChange| it.measure == Some(Measure::Delivered);
+    if effects.iter().any(is_share) && !run.follows_its_lesson() {
+        measures.push(Measure::Delivered);
+    }
     let others = before.iter().chain(&after).filter(|it| !is_undelivered(it));
     measures.extend(others.filter_map(measure_of));
 
@@ -103,6 +107,7 @@ fn of_disk(runs: [&ReplayOutcome; 2], run: &Session) -> Option<MeasuredChange> {
         .any(|it| it.amount(Symptom::Warning(WarningKind::DiskFull)) > 0);
     (is_full && shown[0] != shown[1]).then(|| MeasuredChange {
         role: Role::Other,
+        is_worse: seconds[1].is_some_and(|it| seconds[0].is_none_or(|before| it < before)),
         ..MeasuredChange::aim("disk full after".to_owned(), shown, [None; 2])
     })
 }

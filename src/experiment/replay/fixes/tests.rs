@@ -96,10 +96,10 @@ fn a_fix_is_judged_by_all_the_records_that_its_problem_leaves_undelivered() {
         (
             &[CUT, SMALL_BUFFER],
             &["max.block.ms=30000"],
-            Postpones,
+            NoEffect,
             false,
         ),
-        (&[STOP], &["max.block.ms=30000"], Postpones, false),
+        (&[STOP], &["max.block.ms=30000"], NoEffect, false),
         (&[STOP], &["metadata.recovery.strategy=none"], Helps, true),
         (&[CUT, request, delivery], &[patient], Helps, true),
         (

@@ -24,6 +24,8 @@ const COMPARED_KEYS_MAX: usize = 4_096;
 const PARTITIONS_MIN: usize = 4;
 /// The records of each used partition from which the others are no longer about to get their turn.
 const RECORDS_MIN: u64 = 50;
+/// A partition with this many times the mean is hot, even before that warning has enough samples.
+const HOT: u64 = 3;
 
 /// Half of the partitions get nothing, which leaves the others just below the limit for skew.
 pub(super) fn unused_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Option<Checked> {
@@ -43,7 +45,9 @@ pub(super) fn unused_partitions(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
     };
     let is_settled =
         |it: &PartitionView| it.leader.is_some() && !(1..RECORDS_MIN).contains(&it.records_in);
-    let holds = unused < count
+    let records = partitions.iter().map(|it| it.records_in);
+    let busiest = records.clone().max().unwrap_or(0);
+    let holds = busiest * (count as u64) < HOT * records.sum::<u64>()
         && partitions.iter().all(is_settled)
         && placers(config, topic).next().is_some()
         && placers(config, topic).all(is_fixed)

@@ -425,8 +425,8 @@ impl<'a> Context<'a> {
             .state_log_replication_factor;
         (brokers.len() < factor.into()).then(|| {
             let text = format!(
-                "__transaction_state cannot be created: it needs {factor} replicas, and the cluster \
-                 has {}",
+                "__transaction_state cannot be created: it needs {factor} replicas, and the \
+                 cluster has {}",
                 count(brokers.len() as u64, "broker")
             );
             Cause::setting(Mechanism::NoStateLog, text)
@@ -460,10 +460,15 @@ impl<'a> Context<'a> {
             "the coordinator of `{shown}`, broker {broker}, reports state {}",
             view.state.name()
         );
+        let brief = match (&obstacle, view.state.prepared()) {
+            (Some(_), _) => format!("`{shown}` waits for its coordinator, broker {broker}"),
+            (None, Some(_)) => format!("transaction `{shown}` waits for its markers"),
+            (None, None) => format!("transaction `{shown}` is not finished"),
+        };
         let cause = obstacle.unwrap_or(match view.state.prepared() {
             Some(_) => self.aftermath(producer),
             None => Cause::Effect(Effect::Unfinished(producer)),
         });
-        (Link::since(view.updated, text), cause)
+        (Link::since(view.updated, text).briefly(brief), cause)
     }
 }

@@ -85,7 +85,7 @@ fn a_harmful_fault_just_before_the_end_fails_a_limit_that_has_held_so_far() {
 fn without_a_budget_and_a_limit_the_fault_is_only_named() {
     let report = expired_credentials().measured();
     assert!(report["outlook"]["continued"].is_null());
-    assert!(result(&report).contains("`credentials expire shop` at 10 s is still in force"));
+    assert!(result(&report).contains("`credentials expire shop` at 10.0 s is still in force"));
 }
 
 #[test]

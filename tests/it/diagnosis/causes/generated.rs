@@ -124,7 +124,7 @@ impl Run {
         let mut causes = first["causes"].as_array().into_iter().flatten();
         let why = report["answer"]["why"].to_string();
         if causes.any(|it| it["seconds"] == FAULT_SECOND as f64)
-            && why.contains(&format!("` at {FAULT_SECOND} s"))
+            && why.contains(&format!("` at {FAULT_SECOND}.0 s"))
         {
             return Ok(first["fixes"][0]["remedies"][0].clone());
         }

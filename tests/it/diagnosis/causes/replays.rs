@@ -121,7 +121,7 @@ fn a_timeout_that_outlasts_the_run_is_no_fix() {
     );
     let answer = endless["answer"]["fix"].as_str().expect("text");
     assert!(
-        answer.starts_with("Repair the network. No change that was tried"),
+        answer.starts_with("Repair the network. The best attempt"),
         "{answer}"
     );
     let brief = orders(&[(5, "link cut app 1 --for 10s")], "");
@@ -184,7 +184,7 @@ fn a_failed_expectation_is_traced_to_its_fault() {
     sandbox
         .run("run stop.toml --headless", 1)
         .has("1 of 1 expectation failed: \"leaders stay\"")
-        .has("Without `broker stop 2` at 2 s, no expectation fails.");
+        .has("Without `broker stop 2` at 2.0 s, no expectation fails.");
 }
 
 #[test]
@@ -237,9 +237,8 @@ fn a_fix_for_skew_follows_its_cause() {
         sandbox.run(&format!("{base} --set {}", sets.join(" --set ")), 0)
     };
     let one_key = r#"'producer.p.load.key=["a"]'"#;
-    run(&[one_key])
-        .has("salt={hottest=1,over=12}}")
-        .has("max/mean 6.00");
+    run(&[one_key]).has("key=none").has("max/mean 6.00");
+    run(&["'producer.p.load.key={zipf=3,count=100}'"]).has("salt={hottest=1,over=");
     run(&[r#"'producer.p.load.key=[""]'"#])
         .has("max/mean 6.00 1.")
         .has("key=none");
@@ -314,8 +313,8 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
     let all = run("unlimited");
     let none = run("0");
     let events = all["replays"]["events"].as_u64().expect("a count");
-    // That covers one of the two replays.
-    let budget = events * 3 / 4;
+    // That covers one of the replays, which are of similar lengths.
+    let budget = events * 3 / (2 * all["replays"]["count"].as_u64().expect("a count"));
     let some = run(&budget.to_string());
     assert_eq!(some["replays"]["count"], 1);
     assert_eq!(none["replays"]["count"], 0);

@@ -254,7 +254,7 @@ fn a_group_without_capacity_is_never_called_steady() {
         (
             "members = 1",
             &[(10, "link limit mail * 40KB/s")],
-            "its link to broker",
+            "the group's link to broker",
         ),
     ] {
         let group = format!("consumer = [{{ group = 'mail', topic = 'orders', {keys} }}]");

@@ -162,11 +162,11 @@ fn refused_and_late_commands_are_named_in_every_result() {
     let refused = "{ at = '5s', do = 'broker stop 3' }, { at = '12s', do = 'broker kill 3' }";
     // 100 records take 5 s.
     for (timeline, flags, text) in [
-        (refused, "", "`broker kill 3` at 12s was refused"),
+        (refused, "", "`broker kill 3` at 12.0 s was refused"),
         (
             "{ at = '12s', do = 'broker kill 3' }",
             "--set records=100",
-            "`broker kill 3` at 12s came after all traffic",
+            "`broker kill 3` at 12.0 s came after all traffic",
         ),
     ] {
         let sandbox = shop(timeline, &["no = ['lost']"]);

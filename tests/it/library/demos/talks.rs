@@ -94,9 +94,10 @@ fn pressed_keys_are_shown_but_typed_text_is_not() {
 fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
     use std::io::Read;
     let folder = Folder::new();
-    let options = "demo.toml --size 80x24 --theme dark --scale 2";
-    folder.stdout(&format!("shot {options} --at 6s -o x.png"));
-    folder.stdout(&format!("record {options} --from 6s --to 6s -o x.gif"));
+    let options = "demo.toml --theme dark --scale 2 --size";
+    folder.stdout(&format!("shot {options} 80x24 --at 6s -o x.png"));
+    // A recording has a further row, for its keys.
+    folder.stdout(&format!("record {options} 80x25 --from 6s --to 6s -o x.gif"));
     let [png, gif] = ["x.png", "x.gif"].map(|it| std::fs::read(folder.0.path().join(it)).unwrap());
     // With a margin of one cell, and cells of 16×32 pixels.
     let width = 82 * 16;
@@ -121,14 +122,19 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
         .next()
         .unwrap()
         .unwrap();
-    assert!(pixels.eq(frame.buffer.chunks(4).map(|it| &it[..3])));
+    // The last row of the picture is a border, on which a recording has keys too.
+    let shared = width as usize * 24 * 32;
+    let recorded = frame.buffer.chunks(4).map(|it| &it[..3]);
+    assert!(pixels.take(shared).eq(recorded.take(shared)));
 }
 
 #[test]
 fn spare_rows_get_no_idle_pane_and_a_sentence_appears_once() {
     let folder = Folder::new();
     let screen = folder.stdout("shot fare-and-payout --at key --size 200x50");
-    assert!(screen.contains("1 Fill 2 Wait 3 Load ╯"), "{screen}");
+    for pane in ["Accumulator fill", "bufferpool-wait-ratio", "Per-partition load"] {
+        assert!(!screen.contains(pane), "{screen}");
+    }
     let screen = folder.stdout("shot idle-drop --at key --preset overview --size 200x60");
     assert_eq!(screen.matches("a middlebox drops").count(), 1, "{screen}");
 }
