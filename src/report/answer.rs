@@ -7,8 +7,9 @@ use super::fixes::{self, Tried};
 use super::problems::Description;
 use super::replays::command;
 use super::text::{COLUMNS, Presentation, Verbosity};
-use super::timeline::{Kind, Row};
+use super::timeline::{Kind, Row, Timeline};
 use super::{Report, harms, result};
+use crate::compact::Sort;
 use crate::experiment::replay::bottleneck::Bottleneck;
 use crate::experiment::replay::fixes::FixVerdict;
 use crate::experiment::replay::problem::TestedProblem;
@@ -69,20 +70,19 @@ impl<'a> Answer<'a> {
             let lead = section.tested.lead();
             json!({
                 "symptom": harms::clause(lead.symptom, lead.amount),
-                "why": timeline.sentences(&section.description.rows),
+                "why": section.why(timeline),
                 "replay": section.replay,
                 "fix": section.fix(),
             })
         });
         let main = self.sections.first();
-        let rows = main.map_or(&timeline.rows, |it| &it.description.rows);
 
         json!({
             "question": Some(one_line(&report.lesson.question)).filter(|it| !it.is_empty()),
             "result": result::with_counts(self.report, true),
             "lesson": report.lesson.conclusion.as_deref().map(one_line),
             "measured": report.lesson.measured,
-            "why": timeline.sentences(rows),
+            "why": main.map_or_else(|| timeline.sentences(&timeline.rows), |it| it.why(timeline)),
             "replay": main.and_then(|it| it.replay.as_ref()),
             "fix": self.fix(),
             "also": others.collect::<Vec<_>>(),
@@ -177,7 +177,9 @@ impl<'a> Section<'a> {
         let (advice, better) = match tested.proposed_fix() {
             Some(trial) if trial.fix.is_last_resort() => (better, None),
             Some(_) => (None, better),
-            None if tested.trials.is_empty() && tested.advice.is_empty() => (Some(NO_FIX), None),
+            None if tested.trials.is_empty() && tested.advice.is_empty() => {
+                (report.lesson.conclusion.is_none().then_some(NO_FIX), None)
+            }
             None => (tested.advice.first().map(|it| it.advice()), None),
         };
         let replays = report.replays(tested.lead().symptom, &tested.causes);
@@ -189,6 +191,16 @@ impl<'a> Section<'a> {
             better,
             tried: tested.trials.first().map(|it| report.tried(it)),
         }
+    }
+
+    /// Its own rows as sentences, with those of the actions that are among its causes.
+    fn why(&self, timeline: &Timeline) -> Option<String> {
+        let faults = &self.tested.faults;
+        let mut rows = timeline.rows.clone();
+        rows.retain(|row| row.kind == Kind::Action && faults.iter().any(|it| it.at == row.at));
+        rows.extend_from_slice(&self.description.rows);
+        rows.stable_sort_by_key(|it| it.at);
+        timeline.sentences(&rows)
     }
 
     /// Its advice, and then what `describe` says about its best trial.

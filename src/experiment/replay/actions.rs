@@ -14,6 +14,7 @@ use super::problem::TestedProblem;
 use super::toll::{Effect, Figure, Scale};
 use super::{ESSENTIAL_EVENTS, Replayer, Variation};
 use crate::compact::{Sort, push_new};
+use crate::experiment::effects::measures_of;
 use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::rehearsal::log::Scheduled;
@@ -147,13 +148,16 @@ impl Response {
 /// reset. It goes to the action at which the problem's chain of causes ends.
 fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
     let is_cause = |it: &Action| {
-        matches!(&problem.faults[..], [own] if it.has(&own.commands[0]))
+        problem
+            .faults
+            .first()
+            .is_some_and(|own| it.has(&own.commands[0]))
             && matches!(it.credit, Credit::Effects(_))
     };
     let Some(index) = actions.iter().position(is_cause) else {
         return;
     };
-    let measure = problem.lead().symptom.measure();
+    let measure = measures_of(problem.lead().symptom).next();
     let is_own = |it: &mut Effect| {
         it.figure.is_damage()
             && !it.is_gain()
@@ -303,7 +307,8 @@ impl Replayer<'_> {
             let effects = scale.effects([&before, &after]);
             let main = in_main(&effects);
             actions[index].credit = Credit::Effects(effects);
-            if kept.contains(&false) {
+            // A lesson has no room for a second figure.
+            if kept.contains(&false) && (main.is_none() || !self.run.follows_its_lesson()) {
                 let all = 0..actions.len();
                 let others: Vec<_> = all
                     .map(|it| it != index && (helps || !reversals.contains(&it)))

@@ -353,11 +353,9 @@ impl<'a> Story<'a> {
             && rows.len() > CAUSES_MAX
         {
             let more = count(rows.len() as u64 - 1, "more command");
-            rows[0].text = format!(
-                "{} and {more} until {}",
-                rows[0].text,
-                self.run.clock().at(last.at)
-            );
+            let until =
+                (rows[0].at < last.at).then(|| format!(" until {}", self.run.clock().at(last.at)));
+            rows[0].text = format!("{} and {more}{}", rows[0].text, until.unwrap_or_default());
             rows.truncate(1);
         }
         rows

@@ -167,19 +167,18 @@ impl Context<'_> {
         let (fencer, at) = others
             .filter_map(|it| later(it).or_else(|| is_starting(&it)))
             .max_by_key(|it| it.1)?;
-        let text = format!(
-            "`{}` initialized the same transactional.id, `{}`, which fenced `{}`",
-            names::producer(config, fencer),
-            names::shown(id),
-            names::producer(config, producer)
-        );
+        let [new, old] = [fencer, producer].map(|it| names::producer(config, it));
+        let id = names::shown(id);
+        let text =
+            format!("`{new}` initialized the same transactional.id, `{id}`, which fenced `{old}`");
+        let link =
+            Link::since(at, text).briefly(format!("`{new}` fences `{old}`: same transactional.id"));
         let cloned = self.caused_by(
             |command| matches!(command, Command::CloneProducer { clone, .. } if *clone == fencer),
         );
         let cause = cloned.or_else(|| self.process_change(fencer, initialized_at));
         Some((
-            self.follow(cause)
-                .after(self.fencing_kind(producer), Link::since(at, text)),
+            self.follow(cause).after(self.fencing_kind(producer), link),
             at,
         ))
     }

@@ -466,7 +466,8 @@ impl Context<'_> {
     }
 
     pub(super) fn link_broken(self, one: Peer, two: Peer) -> (Link, Cause) {
-        let state = match self.simulation.link_state(one, two) {
+        let link_state = self.simulation.link_state(one, two);
+        let state = match link_state {
             LinkState::Up => "is up",
             LinkState::Cut => "drops all packets",
             LinkState::Refusing => "refuses connections",
@@ -476,6 +477,10 @@ impl Context<'_> {
         let excess = self.excess_load(one, two).unwrap_or_default();
 
         let text = format!("the link between {from} and {to} {state}{excess}");
-        (Link::now(text), self.link_command(one, two))
+        let mut link = Link::now(text);
+        if link_state == LinkState::Degraded && excess.is_empty() {
+            link = link.briefly(format!("round trips of {from} take longer"));
+        }
+        (link, self.link_command(one, two))
     }
 }

@@ -266,7 +266,8 @@ impl<'a> Context<'a> {
                 .any(|it| self.writes_to(producer, it.partition.name().topic)),
             _ => peer == Peer::Group(group),
         });
-        (Link::now(text), cause)
+        let brief = format!("`{name}` processes fewer records than are produced");
+        (Link::now(text).briefly(brief), cause)
     }
 
     pub(super) fn open_transaction(self, partition: PartitionIndex) -> (Link, Cause) {

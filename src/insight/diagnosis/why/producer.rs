@@ -110,8 +110,9 @@ impl<'a> Context<'a> {
         };
         let exhausted = Fact::PoolExhausted { producer };
         let at = self.last(|fact| *fact == exhausted);
+        let buffer = view.queue.map_or("buffer.memory", |_| "the queue");
         (
-            Link::new(at, text),
+            Link::new(at, text).briefly(format!("{buffer} of `{name}` is full")),
             Cause::Effect(Effect::Unfinished(producer)),
         )
     }

@@ -53,10 +53,12 @@ impl<'a> Context<'a> {
             SymptomKind::AuthenticationFailed => WarningKind::AuthenticationFailing,
             _ => WarningKind::AuthorizationFailing,
         };
-        Some(cause.after(
-            Mechanism::of_producer(kind, producer),
-            Link::now(seen.symptom.message(self.config()).text),
-        ))
+        let message = seen.symptom.message(self.config());
+        let mut link = Link::now(message.text.clone());
+        if matches!(seen.symptom.detail, Detail::AuthenticationFailed { .. }) {
+            link = link.briefly(message.text[..message.headline_bytes].to_owned());
+        }
+        Some(cause.after(Mechanism::of_producer(kind, producer), link))
     }
 
     /// The fault that was in force when a symptom was last seen.

@@ -97,7 +97,9 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
     let options = "demo.toml --theme dark --scale 2 --size";
     folder.stdout(&format!("shot {options} 80x24 --at 6s -o x.png"));
     // A recording has a further row, for its keys.
-    folder.stdout(&format!("record {options} 80x25 --from 6s --to 6s -o x.gif"));
+    folder.stdout(&format!(
+        "record {options} 80x25 --from 6s --to 6s -o x.gif"
+    ));
     let [png, gif] = ["x.png", "x.gif"].map(|it| std::fs::read(folder.0.path().join(it)).unwrap());
     // With a margin of one cell, and cells of 16×32 pixels.
     let width = 82 * 16;
@@ -132,7 +134,11 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
 fn spare_rows_get_no_idle_pane_and_a_sentence_appears_once() {
     let folder = Folder::new();
     let screen = folder.stdout("shot fare-and-payout --at key --size 200x50");
-    for pane in ["Accumulator fill", "bufferpool-wait-ratio", "Per-partition load"] {
+    for pane in [
+        "Accumulator fill",
+        "bufferpool-wait-ratio",
+        "Per-partition load",
+    ] {
         assert!(!screen.contains(pane), "{screen}");
     }
     let screen = folder.stdout("shot idle-drop --at key --preset overview --size 200x60");
