@@ -97,6 +97,7 @@ impl Report {
         let caveats = session.caveats().into_iter();
         let command_line = CommandLine::of(session);
         let descriptions = Description::all(&findings, session, summary);
+        let timeline = Timeline::of(session, &findings, &descriptions);
         Self {
             format: FORMAT,
             scenario: session.scenario().name.clone(),
@@ -125,7 +126,7 @@ impl Report {
                 Format::Csv => series(session, |_, _| true),
                 _ => Vec::new(),
             },
-            summary: SummaryTable::of(session, summary),
+            summary: SummaryTable::of(session, summary).with_actions(&timeline),
             diagnosis: diagnoses
                 .map(|it| Diagnosis::new(it, &findings, config))
                 .collect(),
@@ -134,7 +135,7 @@ impl Report {
             focus: FocusSummary::of(simulation),
             real_clients,
             seeds: None,
-            timeline: Timeline::of(session, &findings, &descriptions),
+            timeline,
             descriptions,
             lesson: Lesson::of(session),
             own_waiting: own_waiting(session),

@@ -12,6 +12,7 @@ use serde_json::{Map, Value, json};
 use strum::VariantArray;
 
 use super::rounded;
+use super::timeline::{Kind, Timeline};
 use crate::insight::Insight;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Role, Symptom};
@@ -68,6 +69,7 @@ pub(crate) struct SummaryTable {
     pub(crate) rows: Vec<Row>,
     end: SimTime,
     faults: Vec<SimTime>,
+    actions: Vec<SimTime>,
     is_live: bool,
     clock: Clock,
 }
@@ -98,9 +100,16 @@ impl SummaryTable {
             rows: kinds.map(|&it| source.row(it)).collect(),
             end: session.now(),
             faults: session.applied_faults().iter().map(|it| it.at).collect(),
+            actions: Vec::new(),
             is_live: session.is_live(),
             clock: session.clock(),
         }
+    }
+
+    pub(super) fn with_actions(mut self, timeline: &Timeline) -> Self {
+        let actions = timeline.rows.iter().filter(|it| it.kind == Kind::Action);
+        self.actions = actions.map(|it| it.at).collect();
+        self
     }
 
     /// Whether no row has a problem or is undecided.

@@ -245,11 +245,23 @@ impl Session {
     }
 
     /// A command with a name such as `coordinator:GROUP` has its commands only once it is applied.
-    pub(super) fn resolved_commands(&self, command: &Scheduled) -> Vec<Command> {
+    pub(crate) fn resolved_commands(&self, command: &Scheduled) -> Vec<Command> {
         let is_kill = |it: &&Command| matches!(it, Command::KillCoordinator(_));
         let mut applied = self.insight.commands_at(command.at);
         match &command.operation.commands[..] {
-            [Command::Deferred(_)] => applied.cloned().collect(),
+            [Command::Deferred(_)] => {
+                let all: Vec<_> = applied.collect();
+                // A restart applies a stop of its own.
+                let is_part = |it: &Command| match *it {
+                    Command::Broker(own, _) => all.contains(&&Command::RestartBroker(own)),
+                    _ => false,
+                };
+                all.iter()
+                    .copied()
+                    .filter(|it| !is_part(it))
+                    .cloned()
+                    .collect()
+            }
             [step] if is_kill(&step) => vec![applied.find(is_kill).unwrap_or(step).clone()],
             commands => commands.to_vec(),
         }

@@ -19,6 +19,7 @@ use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::rehearsal::log::Scheduled;
 use crate::session::Session;
+use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -36,7 +37,7 @@ pub(crate) struct Response {
     pub(crate) total: Option<Effect>,
     /// The records that were due without a response, and that an action kept from being offered.
     pub(crate) shed: u64,
-    /// In a run without a problem: the indexes of the faults that cause one without a response.
+    /// The indexes of the faults that cause a problem without a response, and none with it.
     pub(crate) averted: Vec<usize>,
 }
 
@@ -200,7 +201,7 @@ impl Replayer<'_> {
         let unaided = self.known(&self.with_only(&actions, &first(0)));
 
         let findings = unaided.iter().flat_map(|it| &it.findings);
-        let leads = findings.filter(|it| it.role == Role::Problem && problems.is_empty());
+        let leads = findings.filter(|it| it.role == Role::Problem);
         let leads: Vec<_> = leads.map(|it| ProblemHarm::of(it, it.main)).collect();
         let mut averted = Vec::new();
         for fault in leads
@@ -209,6 +210,8 @@ impl Replayer<'_> {
         {
             push_new(&mut averted, fault);
         }
+        let is_known = |fault: &Fault| problems.iter().any(|it| it.faults.contains(fault));
+        averted.retain(|&it| !is_known(&self.faults[it]) && !self.run.follows_its_lesson());
         if problems.is_empty() && averted.is_empty() {
             return Response::default();
         }

@@ -69,6 +69,15 @@ impl Periods {
         self.note(tick, Impact::Problem);
     }
 
+    /// Trouble without an acknowledgement since `last_ack` lasts until the one that has come `now`.
+    pub(super) fn note_ack(&mut self, last_ack: SimTime, now: SimTime) {
+        if self.0.last().is_some_and(|it| last_ack < it.to)
+            && let Some(last) = Arc::make_mut(&mut self.0).last_mut()
+        {
+            last.to = now;
+        }
+    }
+
     pub(super) fn note(&mut self, tick: Tick, impact: Impact) {
         if impact == Impact::None {
             return;

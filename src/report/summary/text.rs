@@ -5,6 +5,7 @@ use anstyle::AnsiColor;
 use super::sparkline::CELLS;
 use super::{Mark, Row, SummaryTable};
 use crate::report::text::COLUMNS;
+use crate::report::timeline::Kind;
 use crate::sim::time::SimTime;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
@@ -89,12 +90,14 @@ impl SummaryTable {
         text
     }
 
-    /// The start and the end of the run on both sides of a marker for each fault.
+    /// The start and the end of the run on both sides of a marker for each fault and action.
     fn axis(&self, style: Style) -> String {
         let mut cells = [' '; CELLS];
-        for at in &self.faults {
+        let faults = self.faults.iter().filter(|it| !self.actions.contains(it));
+        let actions = self.actions.iter().map(|it| (it, Kind::Action));
+        for (at, kind) in actions.chain(faults.map(|it| (it, Kind::Cause))) {
             let cell = (CELLS as f64 * at.as_seconds() / self.end.as_seconds()) as usize;
-            cells[cell.min(CELLS - 1)] = if style.is_ascii { 'v' } else { '▼' };
+            cells[cell.min(CELLS - 1)] = kind.symbol(style.is_ascii);
         }
         format!(
             "{:>SPARKLINE_START$}{} {}\n",

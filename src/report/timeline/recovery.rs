@@ -32,7 +32,12 @@ struct Victims<'a> {
 pub(super) fn rows(run: &Session, problems: &[&TestedProblem], rows: &[Row]) -> Vec<Row> {
     let harms = problems.iter().flat_map(|it| &it.problem.harms);
     let parts = harms.flat_map(|it| &it.parts).filter(|it| !it.is_minor());
-    let subjects: SortedSet<_> = parts.flat_map(|it| it.victims.clone()).collect();
+    let config = run.simulation().config();
+    // Ending a clone is a cure.
+    let is_clone =
+        |it: &Subject| matches!(*it, Subject::Producer(it) if config.original_of(it) != it);
+    let victims = parts.flat_map(|it| it.victims.clone());
+    let subjects: SortedSet<_> = victims.filter(|it| !is_clone(it)).collect();
     let (groups, producers) = subjects
         .into_iter()
         .partition(|it| matches!(it, Subject::Group(_)));

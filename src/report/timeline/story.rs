@@ -194,6 +194,7 @@ impl<'a> Story<'a> {
         let has = |repair| self.faults.iter().any(|it| it.repair() == repair);
         match mechanism {
             Mechanism::Condition(WarningKind::DiskBound, _) => has(Remedy::RepairDisk),
+            Mechanism::Condition(WarningKind::OffsetsSkipped, _) => has(Remedy::RewindOffsets),
             Mechanism::SlowBroker(_) => has(Remedy::RepairBroker),
             Mechanism::Failover => has(Remedy::RepairBroker),
             Mechanism::Overload(_) => has(Remedy::LowerRate),

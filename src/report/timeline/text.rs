@@ -11,7 +11,7 @@ const GAP: usize = 2;
 const COLUMNS_MIN: usize = 20;
 
 impl Kind {
-    const fn symbol(self, is_ascii: bool) -> char {
+    pub(in crate::report) const fn symbol(self, is_ascii: bool) -> char {
         match (self, is_ascii) {
             (Self::Cause, false) => '▼',
             (Self::Cause, true) => 'v',

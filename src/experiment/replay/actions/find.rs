@@ -140,8 +140,11 @@ impl Incident<'_> {
     }
 
     fn is_injected(&self, command: &Scheduled) -> bool {
-        let meanings = command.operation.meanings(self.run.simulation().config());
-        meanings.iter().any(|it| it.effect == Effect::Fault) && self.fault_of(command).is_some()
+        let steps = self.run.resolved_commands(command);
+        let mut meanings = steps
+            .iter()
+            .flat_map(|it| it.meanings(self.run.simulation().config()));
+        meanings.any(|it| it.effect == Effect::Fault) && self.fault_of(command).is_some()
     }
 
     /// The fault that a command is, unless it is a repair.
@@ -220,13 +223,8 @@ impl Incident<'_> {
                 self.is_ailing(Peer::Broker(broker), at)
             }
             [Command::Producer(producer, ProducerFault::Crash)] => {
-                let given = earlier.iter().flat_map(|it| &it.commands);
-                let mut steps = given.flat_map(|it| &it.command.operation.commands);
-                let starts_it = |step: &Command| match *step {
-                    Command::CloneProducer { clone, .. } => clone == producer,
-                    _ => false,
-                };
-                self.is_ailing(Peer::Producer(producer), at) || steps.any(starts_it)
+                let is_clone = config.original_of(producer) != producer;
+                is_clone || self.is_ailing(Peer::Producer(producer), at)
             }
             _ => !self.is_injected(command),
         }

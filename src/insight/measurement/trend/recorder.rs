@@ -234,6 +234,7 @@ impl Curves {
             let view = &views.producers[producer.index()];
             let curves = self.of_producer(producer, simulation);
             if curves.fill.total < view.totals.records_acked {
+                curves.trouble.note_ack(curves.last_ack, simulation.now());
                 curves.last_ack = simulation.now();
             }
             curves.peak.raise_to(view);

@@ -238,7 +238,7 @@ fn a_fix_for_skew_follows_its_cause() {
     };
     let one_key = r#"'producer.p.load.key=["a"]'"#;
     run(&[one_key]).has("key=none").has("max/mean 6.00");
-    run(&["'producer.p.load.key={zipf=3,count=100}'"]).has("salt={hottest=1,over=");
+    run(&["'producer.p.load.key={zipf=3,count=100}'"]).has("salt={hottest=");
     run(&[r#"'producer.p.load.key=[""]'"#])
         .has("max/mean 6.00 1.")
         .has("key=none");

@@ -160,9 +160,11 @@ impl Incident {
                 harms.map(|it| report["totals"][it].clone())
             };
             let waiting = |report: &Value| number(&report["totals"]["records_under_way"]);
+            let acked = |report: &Value| number(&report["totals"]["records_acked"]);
             let [earlier, later] = [-2.0, 1.0].map(|it| self.until(at + it));
             let is_out = partitions(&now).all(|it| !isr(it).contains(&3.into()));
-            waiting(&earlier) > waiting(&later)
+            (waiting(&earlier) > waiting(&later) || harm(&earlier) != harm(&later))
+                && acked(&now) < acked(&later)
                 && harm(&later) == harm(&self.witness(""))
                 && (is_out || !has("broker 3 out of the ISR"))
         } else {
@@ -364,10 +366,10 @@ fn a_picture_has_the_times_notes_and_effects_of_the_report_and_no_keys() {
 fn a_comparison_is_drawn_if_its_file_is_a_picture() {
     let sandbox = Sandbox::of("answers");
     let diff = "diff filling.toml --b linger.ms=5 -o";
-    sandbox.run(&format!("{diff} both.png"), 0);
+    sandbox.run(&format!("{diff} both.png"), 1);
     let bytes = std::fs::read(sandbox.path("both.png")).unwrap();
     assert!(bytes.starts_with(b"\x89PNG"));
-    sandbox.run(&format!("{diff} both.svg"), 0);
+    sandbox.run(&format!("{diff} both.svg"), 1);
     assert!(sandbox.read("both.svg").contains("linger.ms=5"));
 }
 

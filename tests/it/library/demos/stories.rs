@@ -237,7 +237,7 @@ fn a_refused_command_is_neither_told_nor_drawn() {
     let recording = record(&folder, line);
     let captions = labels(&recording).join(" ");
     assert!(!captions.contains("is paused"), "{captions}");
-    assert!(captions.contains("producer pause p at 5s was refused"));
+    assert!(captions.contains("producer pause p at 5.0 s was refused"));
     assert!(!last_screen(&recording).contains("p paused"));
 
     let warning = folder.run(&format!("record {line} --fps 5")).stderr;

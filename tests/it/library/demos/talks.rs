@@ -124,8 +124,8 @@ fn a_png_and_a_gif_of_one_frame_have_the_same_pixels_at_any_scale() {
         .next()
         .unwrap()
         .unwrap();
-    // The last row of the picture is a border, on which a recording has keys too.
-    let shared = width as usize * 24 * 32;
+    // Above the caption is a border, on which a recording has keys too.
+    let shared = width as usize * 23 * 32;
     let recorded = frame.buffer.chunks(4).map(|it| &it[..3]);
     assert!(pixels.take(shared).eq(recorded.take(shared)));
 }
