@@ -163,8 +163,7 @@ impl ShotArgs {
                 let at = at.filter(|&it| it <= run.session.end()).ok_or_else(|| {
                     refuse(
                         "error: --at is no time of day in this run\n\nthe run begins at the \
-                        scenario's `start`, in UTC"
-                            .to_owned(),
+                        scenario's `start`, in UTC",
                     )
                 })?;
                 run.go_showing_progress(at, interrupted);

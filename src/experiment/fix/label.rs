@@ -116,7 +116,8 @@ impl Fix {
             parts.extend((others > 0).then(|| format!("similar values on {others} more")));
         }
         let changes = (!parts.is_empty()).then(|| parts.join(", "));
-        Vec::from_iter(self.without(code).into_iter().chain(changes)).join(", and with ")
+        let all: Vec<_> = self.without(code).into_iter().chain(changes).collect();
+        all.join(", and with ")
     }
 
     /// Each change from its value in `run` to the new one, with units and with its target:

@@ -181,6 +181,20 @@ impl Source<'_> {
             return;
         }
 
+        let margin = self.margin(weakest, left);
+        row.raise(Mark::Problem);
+        row.conclusion = Some(format!(
+            "The run ends without {} {}{reason}, so {partitions} {} under-replicated, and {margin}",
+            plural(down.len(), "broker", "brokers"),
+            names::numbers(&down),
+            plural(self.summary.count(Measure::UnderReplicated), "is", "are"),
+        ));
+    }
+
+    /// What the partitions that are as weak as `weakest`, with `left` replicas in sync, can bear.
+    fn margin(self, weakest: &PartitionView, left: usize) -> String {
+        let simulation = self.simulation;
+        let config = simulation.config();
         let views = self.insight.partitions().iter();
         let alike = views.filter(|it| {
             let account = PartitionAccount::of(it, simulation);
@@ -210,13 +224,7 @@ impl Source<'_> {
                 count(spare as u64, "more replica")
             ),
         };
-        row.raise(Mark::Problem);
-        row.conclusion = Some(format!(
-            "The run ends without {} {}{reason}, so {partitions} {} under-replicated, and {subject} {margin}",
-            plural(down.len(), "broker", "brokers"),
-            names::numbers(&down),
-            plural(self.summary.count(Measure::UnderReplicated), "is", "are"),
-        ));
+        format!("{subject} {margin}")
     }
 
     pub(super) fn disks(self, row: &mut Row) {

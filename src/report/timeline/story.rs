@@ -16,6 +16,7 @@ use crate::remedy::Remedy;
 use crate::session::Session;
 use crate::session::faults::triggers::Kind as TriggerKind;
 use crate::session::faults::{self, Fault};
+use crate::sim::fact::Fact;
 use crate::sim::time::SimTime;
 
 /// The most links that become steps of a problem that is told in full. Any other has one.
@@ -195,8 +196,7 @@ impl<'a> Story<'a> {
         match mechanism {
             Mechanism::Condition(WarningKind::DiskBound, _) => has(Remedy::RepairDisk),
             Mechanism::Condition(WarningKind::OffsetsSkipped, _) => has(Remedy::RewindOffsets),
-            Mechanism::SlowBroker(_) => has(Remedy::RepairBroker),
-            Mechanism::Failover => has(Remedy::RepairBroker),
+            Mechanism::SlowBroker(_) | Mechanism::Failover => has(Remedy::RepairBroker),
             Mechanism::Overload(_) => has(Remedy::LowerRate),
             Mechanism::SlowConsumers => has(Remedy::FasterConsumers),
             Mechanism::Condition(
@@ -217,7 +217,7 @@ impl<'a> Story<'a> {
         let chains = parts.chain(delays.map(|it| &it.cause));
         let others = chains
             .filter(|it| it.has_root_of(cause) && it.command() == cause.command())
-            .flat_map(|it| it.notable())
+            .flat_map(Explanation::notable)
             .filter(|&(other, it)| {
                 it == mechanism && (it != Mechanism::Reason || other.brief() == link.brief())
             })
@@ -295,6 +295,9 @@ impl<'a> Story<'a> {
         let (at, producer) = paced
             .filter_map(|it| Some((loads.get(it.index())?.first_full?, it)))
             .min()?;
+        let mut markers = self.run.insight().log().markers().iter();
+        let exact = markers.find(|it| it.fact == Fact::PoolExhausted { producer });
+        let at = exact.map_or(at, |it| at.min(it.at));
 
         let is_queue = simulation.client_settings(producer).java().is_none();
         let buffer = if is_queue {

@@ -15,7 +15,7 @@ const CELLS_MAX: u16 = 120;
 /// The lines of a picture that its timeline leaves to the panes.
 const PANE_LINES: u16 = 16;
 
-/// With more than `most` lines, the steps are left out.
+/// With more than `most` lines, the steps are left out, and the recoveries but for the last.
 pub(super) fn lines(
     theme: &Theme,
     timeline: &Timeline,
@@ -32,9 +32,21 @@ pub(super) fn lines(
     for row in &mut timeline.rows {
         row.text.retain(|it| it != '`');
     }
-    let mut lines = timeline.lines(width.min(CELLS_MAX).into(), theme.charset == Charset::Ascii);
+    let lay_out =
+        |it: &Timeline| it.lines(width.min(CELLS_MAX).into(), theme.charset == Charset::Ascii);
+    let mut lines = lay_out(&timeline);
     if lines.len() > most {
-        lines.retain(|(kind, _)| *kind != Kind::Step);
+        let recoveries = timeline.rows.iter().filter(|it| it.kind == Kind::Recovery);
+        let last = recoveries.map(|it| it.at).max();
+        timeline.rows.retain(|it| match it.kind {
+            Kind::Cause | Kind::Action => true,
+            Kind::Step => false,
+            Kind::Recovery => Some(it.at) == last,
+        });
+        lines = lay_out(&timeline);
+    }
+    if lines.len() > most {
+        lines.retain(|(kind, _)| *kind != Kind::Recovery);
     }
     let lines = lines.into_iter();
     lines

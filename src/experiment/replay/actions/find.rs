@@ -44,6 +44,7 @@ pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem
                 (began < command.at || incident.had_harm_before(command.at))
                     && incident.is_operators(command, &actions)
                     && !incident.is_cause(command)
+                    && !incident.repeats_cause(command)
             }
         };
         if !is_action {
@@ -176,6 +177,16 @@ impl Incident<'_> {
         let mut causes = self.problems.iter().flat_map(|it| &it.faults);
         let is_early = rank > 0 && causes.any(|it| it.at < at && it.is_in_force(at));
         !is_early && !self.harm_periods().any(|(from, to)| from < at && at <= to)
+    }
+
+    /// Whether it is like a cause that has ended, as the next stop of planned maintenance is.
+    fn repeats_cause(&self, command: &Scheduled) -> bool {
+        let config = self.run.simulation().config();
+        let verb = |it: &Scheduled| it.operation.meanings(config).first().map(|it| it.verb);
+        let mut causes = self.problems.iter().flat_map(|it| &it.faults);
+        causes.any(|it| {
+            it.end.is_some_and(|end| end < command.at) && verb(&it.commands[0]) == verb(command)
+        })
     }
 
     /// Whether an operator would give it. That includes repairs that only a simulator has a command

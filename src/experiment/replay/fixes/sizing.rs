@@ -108,7 +108,7 @@ impl Replayer<'_> {
             let next = best.fix.stronger().filter(|_| is_open);
             match next.and_then(|it| self.probe(problem, harm, it)) {
                 Some(next) if next.verdict != FixVerdict::Untested && next.rank() < best.rank() => {
-                    best = next
+                    best = next;
                 }
                 _ => break,
             }

@@ -6,6 +6,7 @@ use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::session::Session;
+use crate::sim::time::SimTime;
 use crate::text::number;
 
 /// `effects` are all the differences between the runs.
@@ -30,15 +31,27 @@ pub(super) fn of(
     {
         measures.push(Measure::Delivered);
     } else if !has_share {
-        measures.extend(before.iter().find(is_undelivered).and_then(measure_of));
+        measures.extend(
+            before
+                .iter()
+                .find(is_undelivered)
+                .copied()
+                .and_then(measure_of),
+        );
     }
-    measures.extend(after.iter().find(is_undelivered).and_then(measure_of));
+    measures.extend(
+        after
+            .iter()
+            .find(is_undelivered)
+            .copied()
+            .and_then(measure_of),
+    );
     let is_share = |it: &MeasuredChange| it.measure == Some(Measure::Delivered);
     if effects.iter().any(is_share) && !run.follows_its_lesson() {
         measures.push(Measure::Delivered);
     }
     let others = before.iter().chain(&after).filter(|it| !is_undelivered(it));
-    measures.extend(others.filter_map(measure_of));
+    measures.extend(others.copied().filter_map(measure_of));
 
     for measure in measures {
         let is_own = |it: &MeasuredChange| it.measure == Some(measure);
@@ -64,7 +77,7 @@ fn harms(run: &ReplayOutcome) -> Vec<Symptom> {
     findings.map(|it| it.symptom).collect()
 }
 
-fn measure_of(&symptom: &Symptom) -> Option<Measure> {
+fn measure_of(symptom: Symptom) -> Option<Measure> {
     match symptom {
         Symptom::Late => Some(Measure::Late),
         _ => measures_of(symptom).next(),
@@ -98,7 +111,7 @@ fn of_disk(runs: [&ReplayOutcome; 2], run: &Session) -> Option<MeasuredChange> {
             .disks
             .first()
             .and_then(|it| it.seconds_left);
-        full.map(|it| it.as_seconds())
+        full.map(SimTime::as_seconds)
             .or(left.map(|it| run.now().as_seconds() + it))
     });
     let shown = seconds.map(|it| it.map_or_else(|| "never".to_owned(), number::forecast));
