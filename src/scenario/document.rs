@@ -294,7 +294,9 @@ impl Document {
                     number,
                     at: time(table.get("at"))?,
                     line: text("do")?.to_owned(),
-                    note: text("note").map(str::to_owned),
+                    note: text("note")
+                        .filter(|it| !it.trim().is_empty())
+                        .map(str::to_owned),
                     role: text("role").and_then(|it| it.parse().ok()),
                     is_routine: matches!(routine, Some(Value::Boolean(true))),
                 })

@@ -32,7 +32,8 @@ pub(super) fn resolve(root: &mut Table, diagnostics: &mut Diagnostics) {
     let start = root
         .get("scenario")
         .and_then(|it| it.as_table()?.get("start"))
-        .and_then(|it| instant::parse(text_of(it)?));
+        // An invalid start has an error of its own.
+        .map(|it| text_of(it).and_then(instant::parse).unwrap_or(0));
     resolve_in(root, start, diagnostics);
 }
 

@@ -64,9 +64,15 @@ impl Context<'_> {
             "group `{name}` is in state {}: consumption is paused",
             view.state.name()
         );
+        // Its last member can have left long after the last rebalance.
+        let link = if view.state == GroupState::Empty {
+            Link::now(text).briefly(format!("`{name}` has no members"))
+        } else {
+            Link::new(at, text).briefly(format!("a rebalance of `{name}` pauses consumption"))
+        };
         Cause::Via(
             Mechanism::Condition(WarningKind::RebalanceStalls, Subject::Group(group)),
-            Link::new(at, text),
+            link,
             Box::new(self.member_change(group)),
         )
     }

@@ -148,7 +148,11 @@ impl Incident {
         } else if has("keeps its partitions") {
             now["consumers"]["readers"]["members"] == 1 && lag(&now) > 5.0 * RATE
         } else if has("`readers` has caught up") {
-            lag(&self.until(at - 5.0)) > 10.0 * RATE && lag(&now) <= 5.0 * RATE
+            // The lag falls only with the next commit, which is due within 5 s.
+            let committed = self.until(at + 5.0);
+            lag(&self.until(at - 5.0)) > 10.0 * RATE && lag(&committed) <= 6.0 * RATE
+        } else if has("`readers` has no members") {
+            now["consumers"]["readers"]["members"] == 0
         } else if has("`app` has recovered") {
             let harm = |report: &Value| {
                 let harms = [
@@ -172,22 +176,25 @@ impl Incident {
         }
     }
 
-    fn check_rows(&self, report: &Value) {
+    /// Returns the rows that the run does not confirm.
+    fn false_rows(&self, report: &Value) -> Vec<String> {
         let seed = self.seed;
         let mut commands = Vec::new();
+        let mut misses = Vec::new();
         for row in rows(report) {
             let text = row["text"].as_str().expect("text");
             let at = number(&row["seconds"]);
             if row["kind"] == "cause" || row["kind"] == "action" {
                 commands.push((at as usize, text.replace('\'', "")));
-            } else {
-                assert!(self.confirms(text, at), "seed {seed}: {row}");
+            } else if !self.confirms(text, at) {
+                misses.push(format!("seed {seed}: {text} at {at}"));
             }
         }
         let given = self.timeline.iter().map(|&(at, it)| (at, it.to_owned()));
         assert_eq!(commands, given.collect::<Vec<_>>(), "seed {seed}");
         let last = rows(report).last().expect("a row");
         assert_eq!(last["kind"], "recovery", "seed {seed}");
+        misses
     }
 
     fn check_credit(&self, report: &Value) {
@@ -271,12 +278,14 @@ fn figure(label: &str) -> (&'static str, f64) {
 
 fn check_incidents(tier: Tier) {
     let mut figures = 0;
+    let mut misses = Vec::new();
     for incident in tier.select((0..RUNS).map(Incident::new), STRIDE) {
         let report = incident.report();
-        incident.check_rows(&report);
+        misses.extend(incident.false_rows(&report));
         incident.check_credit(&report);
         figures += incident.check_command(&report);
     }
+    assert!(misses.is_empty(), "{misses:#?}");
     assert!(figures >= 10, "{figures}");
 }
 
