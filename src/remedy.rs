@@ -238,6 +238,9 @@ remedies! {
     ActSooner: Response {
         advice: "End the incident sooner.",
     }
+    LeaveOutAction: Response {
+        advice: "Leave out the action that made the incident worse.",
+    }
     StopBroker: Response {
         advice: "Stop the slow broker, so that the others take over its partitions.",
         price: "The broker's partitions then lack a replica until it is back.",

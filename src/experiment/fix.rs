@@ -457,7 +457,7 @@ fn fit_of(remedy: Remedy) -> Fit {
         // Only the user knows for how long records must be kept.
         Remedy::LimitRetention => |draft| draft.advise(),
         // These need the time of the incident, and are tried after the other remedies.
-        Remedy::ActSooner
+        Remedy::ActSooner | Remedy::LeaveOutAction
         | Remedy::StopBroker
         // These leave out a fault, so they apply only where one is the cause.
         | Remedy::RollBack

@@ -88,7 +88,7 @@ pub(super) fn repairs(run: &Session, causes: &[&Fault]) -> Vec<Fix> {
 
 impl Fix {
     /// Completes a fix whose `omitted` faults are known.
-    fn describe_omission(&mut self, run: &Session) {
+    pub(super) fn describe_omission(&mut self, run: &Session) {
         let kept = entries(run)
             .into_iter()
             .filter(|it| !self.omitted.iter().any(|fault| it.is_in(fault)));

@@ -1,5 +1,5 @@
-//! Fits an operator's response to an incident: the run's own best action, given sooner, or the
-//! command that ends its cause.
+//! Fits an operator's response to an incident: the run's own best action, given sooner, the
+//! command that ends its cause, or the run without its harmful actions.
 
 use super::target::Target;
 use super::{Fix, Shown, operations};
@@ -111,6 +111,29 @@ pub(crate) fn proposals(
     all.retain(|it| (1..=COMMANDS_MAX).contains(&it.len()));
     all.dedup();
     all.iter().map(|it| response(run, moment, it)).collect()
+}
+
+/// The run without its `harmful` actions, if it has any.
+pub(crate) fn without(run: &Session, harmful: Vec<Fault>) -> Option<Fix> {
+    if !(1..=COMMANDS_MAX).contains(&harmful.len()) {
+        return None;
+    }
+    let names: Vec<_> = harmful
+        .iter()
+        .map(|it| it.name(|it| format!("`{it}`")))
+        .collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    let mut fix = Fix {
+        remedies: vec![Remedy::LeaveOutAction],
+        response: Some(format!(
+            "Leave out {}, which made the incident worse.",
+            listed(&names, "and")
+        )),
+        omitted: harmful,
+        ..Fix::default()
+    };
+    fix.describe_omission(run);
+    Some(fix)
 }
 
 /// The commands with which an operator ends a fault, or takes its broker out of service. One with

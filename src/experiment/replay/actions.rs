@@ -47,7 +47,7 @@ pub(crate) struct Action {
     /// Never empty.
     pub(crate) commands: Vec<Given>,
     pub(crate) credit: Credit,
-    /// Its main figure without it and with it while all other actions stay, if that tells another
+    /// A figure without it and with it while all other actions stay, if that tells another
     /// story than its credit.
     pub(crate) in_hindsight: Option<Effect>,
 }
@@ -111,7 +111,19 @@ impl Action {
             if scale.effects(runs).first().is_some_and(is_felt) {
                 self.credit = Credit::Needed;
             }
+        } else if effects.iter().all(|it| it.figure != Figure::Missed) {
+            self.in_hindsight = scale.effect(Figure::Missed, runs);
         }
+    }
+
+    /// Whether the run is worse for it in this figure, with all the other actions.
+    pub(super) fn costs(&self, figure: Figure) -> bool {
+        let first = match &self.credit {
+            Credit::Effects(effects) => effects.first(),
+            _ => None,
+        };
+        let effect = self.in_hindsight.as_ref().or(first);
+        effect.is_some_and(|it| it.figure == figure && it.before < it.after)
     }
 
     /// Its main effect, if that is a gain.

@@ -191,9 +191,7 @@ impl Findings {
         if !replayer.keeps_commands {
             findings.response = replayer.measure_actions(&findings.problems);
             findings.drop_rebalances();
-            for tested in findings.problems.iter_mut().take(replayer.fixed_problems) {
-                replayer.try_responses(tested, &findings.response);
-            }
+            replayer.try_responses(&mut findings.problems, &findings.response);
         }
         let outlook = Outlook::of(run, &summary.triage, &findings.problems);
         replayer.essential = ESSENTIAL_EVENTS;

@@ -1,13 +1,15 @@
-//! Tries what an operator could have done early in an incident. The remedy that leaves less harm
-//! leads, late records included.
+//! Tries what an operator could have done early in an incident, or left undone. The remedy that
+//! leaves less harm leads, late records included.
 
 use super::actions::{Action, Credit, Response};
 use super::fixes::{FixVerdict, Trial};
 use super::problem::TestedProblem;
-use super::toll::Scale;
+use super::toll::{Figure, Scale};
 use super::{ESSENTIAL_EVENTS, Replayer};
+use crate::experiment::fix::Fix;
 use crate::experiment::fix::responses::{self, Moment};
 use crate::insight::diagnosis::triage::Class;
+use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
 
 /// A setting that prevents the next incident too keeps the lead, unless a response leaves less than
@@ -15,8 +17,20 @@ use crate::session::faults::given::Given;
 const LEAD: f64 = 0.9;
 
 impl Replayer<'_> {
-    pub(super) fn try_responses(&mut self, tested: &mut TestedProblem, response: &Response) {
+    /// Only the worst problem is tried without the harmful actions, because each of the others may
+    /// have a fix for just its own.
+    pub(super) fn try_responses(&mut self, problems: &mut [TestedProblem], response: &Response) {
+        let mut fix = responses::without(self.run, self.harmful(response));
+        for tested in problems.iter_mut().take(self.fixed_problems) {
+            self.respond_to(tested, response, fix.take());
+        }
+    }
+
+    fn respond_to(&mut self, tested: &mut TestedProblem, response: &Response, other: Option<Fix>) {
         let lead = tested.lead();
+        if !(Class::Delivery..=Class::Delay).contains(&lead.symptom.class()) || self.run.is_live() {
+            return;
+        }
         let causes = tested
             .faults
             .iter()
@@ -24,16 +38,12 @@ impl Replayer<'_> {
         let causes: Vec<_> = causes.collect();
         let harms = tested.problem.harms.iter();
         let last = harms.map(|it| it.whole().last).max();
-        let Some(moment) = Moment::of(self.run, &causes).filter(|it| {
-            Some(it.at) < last
-                && (Class::Delivery..=Class::Delay).contains(&lead.symptom.class())
-                && !self.run.is_live()
-        }) else {
-            return;
-        };
+        let moment = Moment::of(self.run, &causes).filter(|it| Some(it.at) < last);
 
         let own = best_commands(response);
-        let fixes = responses::proposals(self.run, moment, &own, &causes, lead);
+        let sooner = moment.map(|it| responses::proposals(self.run, it, &own, &causes, lead));
+        let mut fixes = sooner.unwrap_or_default();
+        fixes.extend(other);
         self.essential = ESSENTIAL_EVENTS;
         self.replay_all(fixes.iter().map(|it| self.variation(it)).collect());
 
@@ -61,9 +71,25 @@ impl Replayer<'_> {
             return;
         };
 
+        if tested
+            .trials
+            .iter()
+            .any(|it| it.fix.overrides() == best.fix.overrides())
+        {
+            return;
+        }
         let rival = tested.tested_fix().filter(|it| !it.fix.is_last_resort());
         let is_second = rival.is_some_and(|it| LEAD * harm(it) <= harm(&best));
         tested.trials.insert(is_second.into(), best);
+    }
+
+    /// The commands of the actions that have made the incident worse.
+    fn harmful(&self, response: &Response) -> Vec<Fault> {
+        let figure = response.total.map_or(Figure::Missed, |it| it.figure);
+        let actions = response.actions.iter().filter(|it| it.costs(figure));
+        let mut faults = self.faults.clone();
+        faults.retain(|fault| actions.clone().any(|it| it.has(&fault.commands[0])));
+        faults
     }
 }
 

@@ -299,7 +299,8 @@ impl Scale<'_> {
         });
 
         // A record that is missed instead of late was not on time.
-        if all.iter().any(|it| it.figure == F::Missed && !it.is_gain()) {
+        let misses = |it: &Effect| matches!(it.figure, F::Missed | F::Abandoned) && !it.is_gain();
+        if all.iter().any(misses) {
             all.retain(|it| it.figure != F::Late || !it.is_gain());
         }
 

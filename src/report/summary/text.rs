@@ -117,7 +117,10 @@ fn lines(clauses: &[String], columns: usize) -> Vec<String> {
             Some(line) if width(line) + 2 + width(&clause) <= columns => {
                 append(line, format_args!("; {clause}"));
             }
-            _ => lines.extend(wrap::lines(&clause, columns)),
+            _ => {
+                let wrapped = wrap::lines(&wrap::bind_units(&clause), columns);
+                lines.extend(wrapped.iter().map(|it| wrap::unbind_units(it)));
+            }
         }
     }
     lines

@@ -38,9 +38,10 @@ pub(super) fn row(action: &Action, clock: Clock) -> Row {
             row.effects.clone_from(effects);
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
             if let Some(later) = &action.in_hindsight {
+                let sense = |it: &Effect| (it.figure, it.is_gain());
                 let figure = match later.size().round() as u64 {
                     0 => "none".to_owned(),
-                    size if later.is_gain() == effects[0].is_gain() => number::count(size),
+                    size if sense(later) == sense(&effects[0]) => number::count(size),
                     _ => phrase(later, &[]),
                 };
                 append(

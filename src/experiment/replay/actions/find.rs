@@ -6,6 +6,7 @@ use std::mem::discriminant;
 use super::{Action, Credit};
 use crate::experiment::replay::causes::Conclusion;
 use crate::experiment::replay::problem::TestedProblem;
+use crate::insight::diagnosis::triage::Class;
 use crate::rehearsal::log::Scheduled;
 use crate::scenario::document::Role;
 use crate::session::Session;
@@ -19,6 +20,8 @@ use crate::sim::time::{SimSpan, SimTime};
 
 /// Any further actions are measured together with the last of these.
 const ACTIONS_MAX: usize = 6;
+/// Nobody responds to a harm sooner than this.
+const NOTICE: SimSpan = SimSpan::from_seconds(2);
 /// The longest time between two restarts of one rollout.
 const ROLLOUT_PAUSE: SimSpan = SimSpan::from_seconds(60);
 
@@ -115,24 +118,27 @@ struct Incident<'a> {
 }
 
 impl Incident<'_> {
-    /// The periods of the problems' harm, and of the clients' trouble if there is a problem.
+    /// The periods in which an operator could see the problems' harm, or their victims' trouble.
     fn harm_periods(&self) -> impl Iterator<Item = (SimTime, SimTime)> {
-        self.problems.iter().flat_map(|problem| {
-            let parts = problem.problem.harms.iter().flat_map(|it| &it.parts);
-            parts.filter(|it| !it.is_minor()).flat_map(|part| {
-                // Earlier trouble, as from routine work, is not part of the incident.
-                let began = problem
-                    .faults
-                    .iter()
-                    .map(|it| it.at)
-                    .fold(part.first, SimTime::min);
-                let victims = part.victims.iter();
-                let trouble = victims.flat_map(|&it| self.run.insight().trouble_of(it));
-                trouble
-                    .filter(move |it| began <= it.to)
-                    .map(|it| (it.from, it.to))
-                    .chain([(part.first, part.last)])
-            })
+        self.problems.iter().flat_map(move |problem| {
+            let cause = problem.faults.iter().map(|it| it.at).min();
+            let harms = problem.problem.harms.iter();
+            let parts = harms.flat_map(|harm| harm.parts.iter().map(|it| (harm.symptom, it)));
+            parts
+                .filter(|(_, it)| !it.is_minor())
+                .flat_map(move |(symptom, part)| {
+                    let began = cause.unwrap_or(part.first);
+                    let victims = part.victims.iter();
+                    let trouble = victims.flat_map(|&it| self.run.insight().trouble_of(it));
+                    // Earlier trouble, as from routine work, is not part of the incident.
+                    let trouble = trouble
+                        .filter(move |it| began <= it.to)
+                        .map(|it| (it.from, it.to));
+                    // A harm has the time of its oldest record, which can be older than its cause.
+                    let own = (part.first.max(began), part.last);
+                    let own = Some(own).filter(|_| symptom.class() <= Class::Delay);
+                    trouble.chain(own).map(|(from, to)| (from + NOTICE, to))
+                })
         })
     }
 
