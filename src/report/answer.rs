@@ -289,8 +289,8 @@ impl<'a> Section<'a> {
             None if fixes.any(|it| it.relieved.contains(&symptom)) => {
                 Some("The same fix helps.".to_owned())
             }
-            _ if self.advice == Some(NO_FIX) => None,
-            _ => self.fix(),
+            None => self.advice.filter(|&it| it != NO_FIX).map(str::to_owned),
+            Some(_) => self.fix(),
         };
         row(text, "Fix", &fix.unwrap_or_default());
     }

@@ -79,40 +79,48 @@ impl Action {
     }
 
     /// Compares the run with one `without` only this action, because its worth can depend on the
-    /// later ones. `main` is its effect in the incident's figure.
-    fn revise(&mut self, main: Option<Effect>, scale: Scale<'_>, without: &ReplayOutcome) {
-        let Credit::Effects(effects) = &self.credit else {
+    /// later ones. `main` is the figure that the whole response has changed.
+    fn revise(&mut self, main: Option<Figure>, scale: Scale<'_>, without: &ReplayOutcome) {
+        let Credit::Effects(effects) = &mut self.credit else {
             return;
         };
         let runs = [without, scale.actual];
-        if let Some(main) = main {
+        let overall = scale.effects(runs);
+        let is_felt = |it: &Effect| it.figure != Figure::LackingReplicas;
+        let is_needed = overall
+            .first()
+            .is_some_and(|it| it.is_gain() && (effects.is_empty() || is_felt(it)));
+        if is_needed && effects.iter().all(|it| it.is_gain() && !is_felt(it)) {
+            self.credit = Credit::Needed;
+            return;
+        }
+        let Some(&first) = effects.first() else {
+            *effects = overall;
+            return;
+        };
+
+        // Only the leading figure can be of a run without the later actions. Damage is never.
+        let leads = !first.figure.is_damage();
+        let others = effects.split_off(leads.into());
+        effects.extend(others.iter().filter_map(|it| scale.effect(it.figure, runs)));
+
+        let has_main = effects.iter().any(|it| Some(it.figure) == main);
+        let hidden = main
+            .filter(|_| !has_main)
+            .and_then(|it| scale.effect(it, runs));
+        if effects.is_empty() {
+            *effects = overall;
+        } else if hidden.is_some() {
+            self.in_hindsight = hidden;
+        } else if leads && is_felt(&first) {
             let nothing = Effect {
-                before: main.after,
+                before: first.after,
                 is_open: false,
-                ..main
+                ..first
             };
-            let later = scale.effect(main.figure, runs).unwrap_or(nothing);
-            let change = (main.before - main.after) - (later.before - later.after);
-            let is_other = HINDSIGHT_SHARE * main.size() < change.abs() && effects[0] == main;
-            self.in_hindsight = is_other.then_some(later);
-        } else if effects.is_empty() {
-            let overall = scale.effects(runs);
-            let is_needed = overall.first().is_some_and(Effect::is_gain);
-            self.credit = if is_needed {
-                Credit::Needed
-            } else {
-                Credit::Effects(overall)
-            };
-        } else if effects
-            .iter()
-            .all(|it| it.figure == Figure::LackingReplicas && it.is_gain())
-        {
-            let is_felt = |it: &Effect| it.is_gain() && it.figure != Figure::LackingReplicas;
-            if scale.effects(runs).first().is_some_and(is_felt) {
-                self.credit = Credit::Needed;
-            }
-        } else if effects.iter().all(|it| it.figure != Figure::Missed) {
-            self.in_hindsight = scale.effect(Figure::Missed, runs);
+            let later = scale.effect(first.figure, runs).unwrap_or(nothing);
+            let change = (first.before - first.after) - (later.before - later.after);
+            self.in_hindsight = (HINDSIGHT_SHARE * first.size() < change.abs()).then_some(later);
         }
     }
 
@@ -320,10 +328,10 @@ impl Replayer<'_> {
             }
 
             let effects = scale.effects([&before, &after]);
-            let main = in_main(&effects);
+            let has_main = in_main(&effects).is_some();
             actions[index].credit = Credit::Effects(effects);
             // A lesson has no room for a second figure.
-            if kept.contains(&false) && (main.is_none() || !self.run.follows_its_lesson()) {
+            if kept.contains(&false) && !(has_main && self.run.follows_its_lesson()) {
                 let all = 0..actions.len();
                 let others: Vec<_> = all
                     .map(|it| it != index && (helps || !reversals.contains(&it)))

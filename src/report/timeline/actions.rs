@@ -48,6 +48,8 @@ pub(super) fn row(action: &Action, clock: Clock) -> Row {
                     &mut phrases[0],
                     format_args!(" ({figure} given the later actions)"),
                 );
+            } else if effects[0].figure == Figure::Abandoned && !effects[0].is_gain() {
+                phrases[0] += " (no notable net cost)";
             }
             phrases.join(", ")
         }

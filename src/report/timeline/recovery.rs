@@ -1,7 +1,7 @@
 //! When the victims of a run's problems recovered, and when they relapsed.
 
 use super::{Kind, Row};
-use crate::compact::{Sort, SortedSet};
+use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::diagnosis::why::Mechanism;
@@ -80,15 +80,18 @@ impl Victims<'_> {
         all
     }
 
-    /// `` `shop` has `` or `3 services have`.
-    fn subject(&self, subjects: &[Subject], [one, several]: [&str; 2]) -> String {
+    fn name(&self, subject: Subject) -> Option<&str> {
         let simulation = self.run.simulation();
-        let names = subjects.iter().filter_map(|it| match *it {
+        match subject {
             Subject::Producer(it) => Some(names::service_of(simulation, it)),
             Subject::Group(it) => Some(names::group(simulation.config(), it)),
             _ => None,
-        });
-        let names: SortedSet<_> = names.collect();
+        }
+    }
+
+    /// `` `shop` has `` or `3 services have`.
+    fn subject(&self, subjects: &[Subject], [one, several]: [&str; 2]) -> String {
+        let names: SortedSet<_> = subjects.iter().filter_map(|&it| self.name(it)).collect();
         match Vec::from_iter(names)[..] {
             [only] => format!("`{only}` {one}"),
             [first, second] => format!("`{first}` and `{second}` {several}"),
@@ -99,63 +102,101 @@ impl Victims<'_> {
     fn rows(&self, problems: &[&TestedProblem], others: &[Row]) -> Vec<Row> {
         let now = self.run.now();
         let began = others.iter().map(|it| it.at).min().unwrap_or(now);
+        let has_step = |from: SimTime, to: SimTime| {
+            let mut steps = others.iter().filter(|it| !it.is_command);
+            steps.any(|it| (from..=to).contains(&it.at))
+        };
         let mut periods = self.periods(began);
-        if periods.len() > PERIODS_MAX {
-            periods.drain(..periods.len() - 1);
-        }
-        let mut faults = problems.iter().flat_map(|it| &it.faults).peekable();
-        let is_over = faults.peek().is_some() && faults.all(|it| it.is_over(now));
+        // A recovery makes no sense before any row has told of a harm.
+        let first = periods.iter().position(|(it, _)| has_step(began, it.to));
+        let first = first.filter(|_| periods.len() <= PERIODS_MAX);
+        periods.drain(..first.unwrap_or(periods.len().saturating_sub(1)));
 
-        let mut rows = Vec::new();
-        let mut recovered = None;
-        for (period, mut subjects) in periods {
-            let is_told = |since| {
-                others.iter().any(|it| {
-                    it.kind != Kind::Recovery
-                        && (since..=period.from + PRECISION).contains(&it.at)
-                        && !it.is_command
-                })
-            };
-            let quiet = now.since(period.to);
-            if recovered.is_some_and(|it| !is_told(it)) {
-                if period.to.since(period.from) < RELAPSE_MIN && PRECISION <= quiet {
+        let mut rows: Vec<Row> = Vec::new();
+        for (period, subjects) in periods {
+            if rows
+                .last()
+                .is_some_and(|it| !has_step(it.at, period.from + PRECISION))
+            {
+                if period.to.since(period.from) < RELAPSE_MIN && PRECISION <= now.since(period.to) {
                     continue;
                 }
                 let text = self.subject(&subjects, ["is", "are"]) + " affected again";
                 rows.push(Row::new(period.from, Kind::Step, &text));
             }
-
-            let subject = self.subject(&subjects, ["has", "have"]);
-            let participle = self.words[1];
-            let has_recovered = (RECOVERY <= quiet || (is_over && PRECISION <= quiet))
-                && subjects.iter().all(|&it| self.works_after(it, period.to));
-            // A group is observed once a second, and was still behind at the end of its period.
-            let is_group = matches!(subjects[0], Subject::Group(_));
-            let at = period.to + if is_group { PRECISION } else { SimSpan::ZERO };
-            let reason = self
-                .reason(problems, at)
-                .filter(|_| has_recovered && !is_group);
-            // A lesson tells how it ends, but not what in the cluster has ended it.
-            if self.run.follows_its_lesson() && reason.is_none() {
-                continue;
-            }
-
-            if quiet < PRECISION {
-                let last = |it| self.run.insight().trouble_of(it).last();
-                subjects.retain(|&it| last(it).is_some_and(|it| now.since(it.to) < PRECISION));
-                let subject = self.subject(&subjects, ["has", "have"]);
-                rows.push(Row::new(
-                    now,
-                    Kind::Recovery,
-                    &format!("{subject} not {participle}"),
-                ));
-            } else if has_recovered {
-                let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
-                rows.push(Row::new(at, Kind::Recovery, &text));
-                recovered = Some(at);
-            }
+            let ends = self.ends(period, &subjects).into_iter();
+            rows.extend(ends.filter_map(|(to, subjects)| self.ending(problems, to, &subjects)));
         }
         rows
+    }
+
+    /// When their trouble in a period ended, with those for which it did at about that time. That
+    /// of a service ends with its last instance's.
+    fn ends(&self, period: Period, subjects: &[Subject]) -> Vec<(SimTime, Vec<Subject>)> {
+        let mut services: SortedMap<_, (SimTime, Vec<Subject>)> = SortedMap::new();
+        for &subject in subjects {
+            let own = self
+                .run
+                .insight()
+                .trouble_of(subject)
+                .iter()
+                .map(|it| it.to);
+            let to = own.filter(|&it| it <= period.to).max().unwrap_or(period.to);
+            let (end, members) = services.entry(self.name(subject)).or_default();
+            *end = to.max(*end);
+            members.push(subject);
+        }
+
+        let mut ends: Vec<_> = services.values().cloned().collect();
+        ends.stable_sort_by_key(|it| it.0);
+        let is_open = |to| self.run.now().since(to) < PRECISION;
+        ends.dedup_by(|next, first| {
+            let is_joint = next.0 <= first.0 + RECOVERY && is_open(next.0) == is_open(first.0);
+            if is_joint {
+                first.0 = next.0;
+                first.1.append(&mut next.1);
+            }
+            is_joint
+        });
+        ends
+    }
+
+    /// The row for trouble that was last seen at `to`, unless the run is too short to tell.
+    fn ending(
+        &self,
+        problems: &[&TestedProblem],
+        to: SimTime,
+        subjects: &[Subject],
+    ) -> Option<Row> {
+        let now = self.run.now();
+        let quiet = now.since(to);
+        let mut faults = problems.iter().flat_map(|it| &it.faults).peekable();
+        let is_over = faults.peek().is_some() && faults.all(|it| it.is_over(now));
+        let has_recovered = (RECOVERY <= quiet || (is_over && PRECISION <= quiet))
+            && subjects.iter().all(|&it| self.works_after(it, to));
+
+        // A group is observed once a second, and was still behind at the end of its period.
+        let is_group = matches!(subjects[0], Subject::Group(_));
+        let at = to + if is_group { PRECISION } else { SimSpan::ZERO };
+        let reason = self
+            .reason(problems, at)
+            .filter(|_| has_recovered && !is_group);
+        // A lesson tells how it ends, but not what in the cluster has ended it.
+        if self.run.follows_its_lesson() && reason.is_none() {
+            return None;
+        }
+
+        let subject = self.subject(subjects, ["has", "have"]);
+        let participle = self.words[1];
+        if quiet < PRECISION {
+            return Some(Row::new(
+                now,
+                Kind::Recovery,
+                &format!("{subject} not {participle}"),
+            ));
+        }
+        let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
+        has_recovered.then(|| Row::new(at, Kind::Recovery, &text))
     }
 
     /// A producer whose load has ended has no trouble, and has not recovered either.

@@ -101,13 +101,20 @@ fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
         )
     });
     let kinds = [last, command].map(|it| it.operation.commands.first().map(discriminant));
+    let subjects = |it: &Scheduled| -> Vec<_> {
+        let meanings = it.operation.meanings(run.simulation().config());
+        meanings
+            .iter()
+            .flat_map(|it| it.subjects().to_vec())
+            .collect()
+    };
     let is_rollout = restarts
         && kinds[0] == kinds[1]
         && command.at <= last.at + ROLLOUT_PAUSE
         && action
             .commands
             .iter()
-            .all(|it| it.command.line != command.line);
+            .all(|it| subjects(&it.command) != subjects(command));
     (is_alike && (last.at == command.at || is_rollout)) || run.are_typed_together([last, command])
 }
 

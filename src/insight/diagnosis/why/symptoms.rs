@@ -12,6 +12,7 @@ use crate::sim::command::operation::{Credential, Validity};
 use crate::sim::command::property::joins;
 use crate::sim::config::Peer;
 use crate::sim::config::host::ClientIndex;
+use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::Denial;
 use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -53,7 +54,18 @@ impl<'a> Context<'a> {
             SymptomKind::AuthenticationFailed => WarningKind::AuthenticationFailing,
             _ => WarningKind::AuthorizationFailing,
         };
-        let message = seen.symptom.message(self.config());
+        // A restarted client can be denied another operation for the same reason.
+        let since = cause.command().map_or(SimTime::ZERO, |it| it.0);
+        let events = self.insight.log().entries().map(|it| &it.first);
+        let first = events
+            .filter(|it| since <= it.at)
+            .find_map(|it| match &it.fact {
+                Fact::Symptom(it) if it.kind == seen.symptom.kind && it.client == client => {
+                    Some(&**it)
+                }
+                _ => None,
+            });
+        let message = first.unwrap_or(&seen.symptom).message(self.config());
         let mut link = Link::now(message.text.clone());
         if matches!(seen.symptom.detail, Detail::AuthenticationFailed { .. }) {
             link = link.briefly(message.text[..message.headline_bytes].to_owned());

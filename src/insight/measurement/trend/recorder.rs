@@ -38,8 +38,8 @@ pub(crate) struct ProducerCurves {
     pub(crate) last_ack: SimTime,
     /// When its records were late, failed or went unsent.
     pub(crate) trouble: Periods,
-    /// The most records that a reading has found to have failed or gone unsent.
-    missed: u64,
+    /// The most records that a reading has found to be failed, unsent or duplicated.
+    harmed: u64,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
     /// The index of its service in [`Curves::latencies`].
@@ -216,8 +216,9 @@ impl Curves {
             let tally = account.tally;
             let stalled = unsent.missed().saturating_sub(unsent.excusable());
             let missed = tally.failed() + tally.refused + tally.abandoned() + stalled;
-            if curves.missed < missed {
-                curves.missed = missed;
+            let harmed = missed + tally.duplicated;
+            if curves.harmed < harmed {
+                curves.harmed = harmed;
                 curves.trouble.note_trouble(simulation.now());
             }
         }
