@@ -8,6 +8,8 @@ use crate::session::Session;
 
 /// Fewer records than this can differ with any change of timing.
 const RECORDS_MIN: f64 = 5.0;
+/// Late records that wait for up to this many seconds count as much as missed ones.
+const WAIT_AS_MISS: f64 = 60.0;
 
 /// What the measures of a run do not say about its cost.
 pub(super) struct Toll {
@@ -18,6 +20,8 @@ pub(super) struct Toll {
     ends_behind: bool,
     /// The replicas that are out of sync at the end.
     lacking_replicas: usize,
+    /// That of a late record, in seconds.
+    longest_wait: f64,
     seconds: f64,
 }
 
@@ -111,7 +115,11 @@ impl Toll {
         let simulation = run.simulation();
         let partitions = run.insight().partitions().iter();
         let partitions = partitions.map(|it| PartitionAccount::of(it, simulation));
+        let latency = run
+            .insight()
+            .record_latency(simulation, simulation.exact_producers());
         Self {
+            longest_wait: latency.late.max.max(latency.backlog.max).as_seconds(),
             services: services
                 .map(|(name, (first, account))| Service {
                     name: name.to_owned(),
@@ -315,11 +323,11 @@ impl Scale<'_> {
 
     /// All the harm of a run in the unit of its problem, with late records as well as missed ones.
     pub(super) fn harm(self, run: &ReplayOutcome) -> f64 {
-        let figures = if self.hits_consumers() {
-            [Figure::Missed, Figure::PeakLag]
+        let delay = if self.hits_consumers() {
+            self.value(Figure::PeakLag, run)
         } else {
-            [Figure::Missed, Figure::Late]
+            self.value(Figure::Late, run) * (run.toll.longest_wait / WAIT_AS_MISS).min(1.0)
         };
-        figures.iter().map(|&it| self.value(it, run)).sum()
+        self.value(Figure::Missed, run) + delay
     }
 }

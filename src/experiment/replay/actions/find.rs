@@ -51,7 +51,9 @@ pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem
             }
         };
         if !is_action {
-            if incident.is_injected(command) || incident.problem_of(command).is_some() {
+            // A fault that is there from the start describes the environment.
+            let is_fault = incident.is_injected(command) || incident.problem_of(command).is_some();
+            if is_fault && command.at > SimTime::ZERO {
                 began = began.min(command.at);
             }
             continue;

@@ -226,7 +226,9 @@ impl Context<'_> {
             .replicas
             .iter()
             .find(|&it| !view.isr.contains(it) && Some(*it) != latest);
-        let text = match earlier.zip(view.leader) {
+        // No command shows that a broker is still catching up.
+        let mut lags = false;
+        let other = match earlier.zip(view.leader) {
             Some((&broker, leader)) => {
                 let rack = |it: BrokerIndex| self.config().brokers[it.index()].rack.as_ref();
                 let is_same_rack = rack(broker).is_some() && rack(broker) == latest.and_then(rack);
@@ -235,21 +237,21 @@ impl Context<'_> {
                         "shares a rack with another missing replica"
                     }
                     Some(it) if it.is_outage() => "is out of sync too",
-                    _ => "is running, but has not caught up",
+                    _ => {
+                        lags = true;
+                        "is running, but has not caught up"
+                    }
                 };
-                format!(
-                    "{text}; broker {} {state}",
-                    names::broker(self.config(), broker)
-                )
+                format!("; broker {} {state}", names::broker(self.config(), broker))
             }
-            None => text,
+            None => String::new(),
         };
         let state = format!("under min.insync.replicas={}", view.min_isr);
         let name = names::partition(self.config(), partition);
         let brief = self.counted(Health::UnderMinIsr, &state);
         let brief = brief.unwrap_or_else(|| format!("{name} is {state}"));
         (
-            Link::new(at, text).briefly(brief),
+            Link::new(at, text + &other).briefly(if lags { brief + &other } else { brief }),
             self.lost_follower(&view),
         )
     }

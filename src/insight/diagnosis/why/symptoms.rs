@@ -56,10 +56,10 @@ impl<'a> Context<'a> {
         };
         // A restarted client can be denied another operation for the same reason.
         let since = cause.command().map_or(SimTime::ZERO, |it| it.0);
-        let events = self.insight.log().entries().map(|it| &it.first);
+        let events = self.insight.log().asides(0);
         let first = events
             .filter(|it| since <= it.at)
-            .find_map(|it| match &it.fact {
+            .find_map(|it| match it.fact {
                 Fact::Symptom(it) if it.kind == seen.symptom.kind && it.client == client => {
                     Some(&**it)
                 }
