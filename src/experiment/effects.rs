@@ -263,7 +263,11 @@ fn ordered(
             let index = match (gain_for(symptom), whole) {
                 (Some(own), Some(whole)) if effects[own].role == Role::Detail => whole,
                 (Some(own), _) => own,
-                (None, _) => return of_symptom(*symptom, amounts),
+                (None, _) => {
+                    let [before, after] = amounts(*symptom);
+                    let is_relieved = 0 < before && 2 * after <= before;
+                    return of_symptom(*symptom, [before, after]).filter(|_| is_relieved);
+                }
             };
             Some(effects.remove(index))
         })
@@ -349,8 +353,8 @@ fn of_lesson(
     Some(effect)
 }
 
-/// A symptom that no measure shows, if it has at least halved.
-fn of_symptom(symptom: Symptom, amounts: &dyn Fn(Symptom) -> [u64; 2]) -> Option<MeasuredChange> {
+/// The row of a symptom that no measure shows.
+pub(super) fn of_symptom(symptom: Symptom, amounts: [u64; 2]) -> Option<MeasuredChange> {
     let (label, unit) = match symptom {
         Symptom::Stuck => ("records still pending".to_owned(), ""),
         Symptom::Warning(WarningKind::OffsetsSkipped) => ("offsets skipped".to_owned(), ""),
@@ -363,8 +367,7 @@ fn of_symptom(symptom: Symptom, amounts: &dyn Fn(Symptom) -> [u64; 2]) -> Option
         }
         _ => return None,
     };
-    let amounts = amounts(symptom);
     let shown = amounts.map(|it| number::count(it) + unit);
-    (0 < amounts[0] && 2 * amounts[1] <= amounts[0])
-        .then(|| MeasuredChange::aim(label, shown, amounts.map(|it| Some(it as f64))))
+    let amounts = amounts.map(|it| Some(it as f64));
+    Some(MeasuredChange::aim(label, shown, amounts))
 }

@@ -17,8 +17,9 @@ use crate::insight::verdict::expect::judge::Judgement;
 use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
 use crate::sim::Simulation;
-use crate::sim::fact::ErrorClass;
+use crate::sim::fact::{ErrorClass, Fact};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimTime;
 use crate::sim::view::{ConsumerView, GroupView, PartitionView, ProducerView};
 
 impl Insight {
@@ -95,6 +96,15 @@ impl Insight {
         self.latency
             .by_record
             .read(simulation, producers, Period::Run)
+    }
+
+    /// When a producer's buffer or queue was first full. An event is more exact than a sample.
+    pub(crate) fn first_full(&self, producer: ProducerIndex) -> Option<SimTime> {
+        let loads = &self.sampler.pressure().loads;
+        let sampled = loads.get(producer.index())?.first_full?;
+        let mut markers = self.log().markers().iter();
+        let exact = markers.find(|it| it.fact == Fact::PoolExhausted { producer });
+        Some(exact.map_or(sampled, |it| sampled.min(it.at)))
     }
 
     /// Whether a record of the producer has been late, as of the last sample.

@@ -53,6 +53,8 @@ pub(crate) struct Row {
     effects: Vec<Effect>,
     /// In a picture, this ties an action to its mark, where no label may fit.
     number: Option<usize>,
+    /// Whether the way from a cause to its harm, and what ended that, is clear without it.
+    is_detail: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -75,7 +77,13 @@ impl Row {
             verdict: None,
             effects: Vec::new(),
             number: None,
+            is_detail: false,
         }
+    }
+
+    const fn detail_if(mut self, is_detail: bool) -> Self {
+        self.is_detail = is_detail;
+        self
     }
 
     fn of_command(given: &Given, kind: Kind) -> Self {
@@ -168,17 +176,17 @@ impl Timeline {
             causes.push(fault);
         }
         if !rows.is_empty() {
-            // A lesson needs only the actions that matter to its clients.
-            let actions = response
-                .actions
-                .iter()
-                .filter(|it| !run.follows_its_lesson() || it.affects_clients());
+            let actions = response.actions.iter();
             rows.splice(..0, actions.map(|it| actions::row(it, run.clock())));
             rows.extend(others(run, findings, &causes, &rows));
             rows = distinct(rows);
             let problems: Vec<_> = told.iter().map(|&(it, _)| it).collect();
             rows.extend(recovery::rows(run, &problems, &rows));
             rows.stable_sort_by_key(|it| (it.at, !it.is_command));
+        }
+        // A lesson's conclusion stands beside its timeline, and takes the room of the details.
+        if run.follows_its_lesson() {
+            rows.retain(|it| !it.is_detail);
         }
         Self {
             clock: run.clock(),
@@ -197,8 +205,9 @@ fn distinct(mut rows: Vec<Row>) -> Vec<Row> {
                 && (it.at == row.at
                     || (!row.is_command && row.kind == Kind::Step && it.kind == Kind::Step))
         };
-        if !distinct.iter().any(is_same) {
-            distinct.push(row);
+        match distinct.iter_mut().find(|it| is_same(it)) {
+            Some(first) => first.is_detail &= row.is_detail,
+            None => distinct.push(row),
         }
     }
     distinct
@@ -209,8 +218,7 @@ fn distinct(mut rows: Vec<Row>) -> Vec<Row> {
 fn others(run: &Session, findings: &Findings, causes: &[&Fault], rows: &[Row]) -> Vec<Row> {
     let response = &findings.response;
     let mut unlabelled = 0;
-    let mut given = run.changes_given();
-    given.retain(|it| {
+    let row = |it: &Given| {
         let command = &it.command;
         let is_own = |fault: &Fault| fault.commands[0] == *command;
         let fault = findings.faults.iter().find(|it| is_own(it));
@@ -220,29 +228,23 @@ fn others(run: &Session, findings: &Findings, causes: &[&Fault], rows: &[Row]) -
             })
         });
         if run.now() < command.at || run.is_live() || has_row || response.has(command) {
-            return false;
+            return None;
         }
-        if it
-            .entry
-            .as_ref()
-            .is_some_and(|it| it.note.is_some() || it.role == Some(Role::Cause))
-        {
-            return true;
+        let row = Row::of_command(it, Kind::Step);
+        let mut entry = it.entry.iter();
+        if entry.any(|it| it.note.is_some() || it.role == Some(Role::Cause)) {
+            return Some(row);
         }
 
         let ends_cause = causes
             .iter()
             .any(|it| it.times() == 1 && it.commands[1..].contains(command));
-        let is_beside =
-            fault.is_some() && !response.actions.is_empty() && !run.follows_its_lesson();
+        let is_beside = fault.is_some() && !response.actions.is_empty();
         let is_needed = (ends_cause || is_beside) && !run.has_refused(command);
         unlabelled += usize::from(is_needed);
-        is_needed && unlabelled <= OTHERS_MAX
-    });
-    given
-        .iter()
-        .map(|it| Row::of_command(it, Kind::Step))
-        .collect()
+        (is_needed && unlabelled <= OTHERS_MAX).then(|| row.detail_if(!ends_cause))
+    };
+    run.changes_given().iter().filter_map(row).collect()
 }
 
 impl Serialize for Timeline {

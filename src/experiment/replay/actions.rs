@@ -47,9 +47,17 @@ pub(crate) struct Action {
     /// Never empty.
     pub(crate) commands: Vec<Given>,
     pub(crate) credit: Credit,
-    /// A figure without it and with it while all other actions stay, if that tells another
-    /// story than its credit.
-    pub(crate) in_hindsight: Option<Effect>,
+    /// `None` if that adds nothing to its credit, or was not measured.
+    pub(crate) hindsight: Option<Hindsight>,
+}
+
+/// What the run without only one action shows, while all others stay.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Hindsight {
+    /// This figure tells another story than the action's credit.
+    Differs(Effect),
+    /// The action abandoned records, but about as many are missed without it.
+    NoNetCost,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -73,9 +81,15 @@ impl Action {
         self.commands.iter().any(|it| it.command == *command)
     }
 
+    fn effects(&self) -> &[Effect] {
+        match &self.credit {
+            Credit::Effects(effects) => effects,
+            _ => &[],
+        }
+    }
+
     pub(crate) fn affects_clients(&self) -> bool {
-        let is_felt = |it: &Effect| it.figure != Figure::LackingReplicas;
-        matches!(&self.credit, Credit::Effects(effects) if effects.iter().any(is_felt))
+        self.effects().iter().any(Effect::is_felt)
     }
 
     /// Compares the run with one `without` only this action, because its worth can depend on the
@@ -86,11 +100,10 @@ impl Action {
         };
         let runs = [without, scale.actual];
         let overall = scale.effects(runs);
-        let is_felt = |it: &Effect| it.figure != Figure::LackingReplicas;
         let is_needed = overall
             .first()
-            .is_some_and(|it| it.is_gain() && (effects.is_empty() || is_felt(it)));
-        if is_needed && effects.iter().all(|it| it.is_gain() && !is_felt(it)) {
+            .is_some_and(|it| it.is_gain() && (effects.is_empty() || it.is_felt()));
+        if is_needed && effects.iter().all(|it| it.is_gain() && !it.is_felt()) {
             self.credit = Credit::Needed;
             return;
         }
@@ -111,8 +124,8 @@ impl Action {
         if effects.is_empty() {
             *effects = overall;
         } else if hidden.is_some() {
-            self.in_hindsight = hidden;
-        } else if leads && is_felt(&first) {
+            self.hindsight = hidden.map(Hindsight::Differs);
+        } else if leads && first.is_felt() {
             let nothing = Effect {
                 before: first.after,
                 is_open: false,
@@ -120,31 +133,38 @@ impl Action {
             };
             let later = scale.effect(first.figure, runs).unwrap_or(nothing);
             let change = (first.before - first.after) - (later.before - later.after);
-            self.in_hindsight = (HINDSIGHT_SHARE * first.size() < change.abs()).then_some(later);
+            let differs = HINDSIGHT_SHARE * first.size() < change.abs();
+            self.hindsight = differs.then_some(Hindsight::Differs(later));
+        }
+    }
+
+    /// Abandoned records may have been doomed anyway, which the run `without` this action shows.
+    fn weigh_abandoned(&mut self, scale: Scale<'_>, without: &ReplayOutcome) {
+        let abandons = |it: &Effect| it.figure == Figure::Abandoned && !it.is_gain();
+        if self.hindsight.is_none() && self.effects().first().is_some_and(abandons) {
+            let missed = scale.effect(Figure::Missed, [without, scale.actual]);
+            self.hindsight = Some(missed.map_or(Hindsight::NoNetCost, Hindsight::Differs));
         }
     }
 
     /// Whether the run is worse for it in this figure, with all the other actions.
     pub(super) fn costs(&self, figure: Figure) -> bool {
-        let first = match &self.credit {
-            Credit::Effects(effects) => effects.first(),
-            _ => None,
+        let effect = match &self.hindsight {
+            Some(Hindsight::Differs(later)) => Some(later),
+            _ => self.effects().first(),
         };
-        let effect = self.in_hindsight.as_ref().or(first);
         effect.is_some_and(|it| it.figure == figure && it.before < it.after)
     }
 
     /// Its main effect, if that is a gain.
     pub(super) fn gain(&self) -> Option<Effect> {
-        match &self.credit {
-            Credit::Effects(effects) => effects.first().copied().filter(Effect::is_gain),
-            _ => None,
-        }
+        self.effects().first().copied().filter(Effect::is_gain)
     }
 }
 
 impl Response {
-    /// Whether a run has an action after a fault, whatever its problems.
+    /// Whether a run has an action after a fault, whatever its problems. A lesson that shows a
+    /// procedure working is no incident.
     pub(crate) fn may_have_averted(run: &Session) -> bool {
         !run.follows_its_lesson() && !find::actions(run, &run.suspect_faults(), &[]).is_empty()
     }
@@ -201,7 +221,7 @@ fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
 impl Replayer<'_> {
     pub(super) fn measure_actions(&mut self, problems: &[TestedProblem]) -> Response {
         let mut actions = find::actions(self.run, &self.faults, problems);
-        if actions.is_empty() || (problems.is_empty() && self.run.follows_its_lesson()) {
+        if actions.is_empty() || (problems.is_empty() && !Response::may_have_averted(self.run)) {
             return Response::default();
         }
 
@@ -231,7 +251,7 @@ impl Replayer<'_> {
             push_new(&mut averted, fault);
         }
         let is_known = |fault: &Fault| problems.iter().any(|it| it.faults.contains(fault));
-        averted.retain(|&it| !is_known(&self.faults[it]) && !self.run.follows_its_lesson());
+        averted.retain(|&it| !is_known(&self.faults[it]));
         if problems.is_empty() && averted.is_empty() {
             return Response::default();
         }
@@ -327,18 +347,16 @@ impl Replayer<'_> {
                 after = self.outcome_with(actions, &kept)?;
             }
 
-            let effects = scale.effects([&before, &after]);
-            let has_main = in_main(&effects).is_some();
-            actions[index].credit = Credit::Effects(effects);
-            // A lesson has no room for a second figure.
-            if kept.contains(&false) && !(has_main && self.run.follows_its_lesson()) {
-                let all = 0..actions.len();
-                let others: Vec<_> = all
-                    .map(|it| it != index && (helps || !reversals.contains(&it)))
-                    .collect();
-                if let Some(without) = self.outcome_with(actions, &others) {
+            actions[index].credit = Credit::Effects(scale.effects([&before, &after]));
+            let all = 0..actions.len();
+            let others: Vec<_> = all
+                .map(|it| it != index && (helps || !reversals.contains(&it)))
+                .collect();
+            if let Some(without) = self.outcome_with(actions, &others) {
+                if kept.contains(&false) {
                     actions[index].revise(main, scale, &without);
                 }
+                actions[index].weigh_abandoned(scale, &without);
             }
             before = after;
         }

@@ -288,7 +288,7 @@ impl Experiment<'_, '_> {
         let is_spared = self.symptom == Symptom::Late && without.times(PARTS) < with;
         original
             .amounts
-            .longest_wait(&victims)
+            .longest_wait(|it| victims.contains(&it))
             .filter(|_| is_spared)
     }
 

@@ -20,8 +20,6 @@ pub(super) struct Toll {
     ends_behind: bool,
     /// The replicas that are out of sync at the end.
     lacking_replicas: usize,
-    /// That of a late record, in seconds.
-    longest_wait: f64,
     seconds: f64,
 }
 
@@ -102,6 +100,11 @@ impl Effect {
         self.after < self.before
     }
 
+    /// Whether clients notice it.
+    pub(super) fn is_felt(&self) -> bool {
+        self.figure != Figure::LackingReplicas
+    }
+
     pub(crate) fn size(&self) -> f64 {
         (self.after - self.before).abs()
     }
@@ -115,11 +118,7 @@ impl Toll {
         let simulation = run.simulation();
         let partitions = run.insight().partitions().iter();
         let partitions = partitions.map(|it| PartitionAccount::of(it, simulation));
-        let latency = run
-            .insight()
-            .record_latency(simulation, simulation.exact_producers());
         Self {
-            longest_wait: latency.late.max.max(latency.backlog.max).as_seconds(),
             services: services
                 .map(|(name, (first, account))| Service {
                     name: name.to_owned(),
@@ -326,7 +325,9 @@ impl Scale<'_> {
         let delay = if self.hits_consumers() {
             self.value(Figure::PeakLag, run)
         } else {
-            self.value(Figure::Late, run) * (run.toll.longest_wait / WAIT_AS_MISS).min(1.0)
+            let backlog = run.measures.value(Measure::BacklogWait).unwrap_or(0.0);
+            let wait = run.amounts.longest_wait(|_| true).unwrap_or_default();
+            self.value(Figure::Late, run) * (wait.as_seconds().max(backlog) / WAIT_AS_MISS).min(1.0)
         };
         self.value(Figure::Missed, run) + delay
     }

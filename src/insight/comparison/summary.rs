@@ -13,7 +13,6 @@ use crate::insight::verdict::expect::expectation::Expectation;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::sim::Simulation;
 use crate::sim::config::Config;
-use crate::sim::fact::Fact;
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicIndex};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -221,14 +220,6 @@ impl Summary {
     }
 
     fn add_producers(&mut self, simulation: &Simulation, insight: &Insight) {
-        // Prefer the exact time of the `pool-exhausted` event to that of the sample.
-        let mut exhausted = SortedMap::new();
-        for marker in insight.log().markers() {
-            if let Fact::PoolExhausted { producer } = marker.fact {
-                exhausted.entry(producer).or_insert(marker.at);
-            }
-        }
-
         let accounts = insight.accounts(simulation);
         for producer in simulation.exact_producers() {
             let subject = &Subject::Producer(producer);
@@ -252,9 +243,7 @@ impl Summary {
                 Measure::Blocked,
                 Some(simulation.producer_totals(producer).true_wait.as_seconds()),
             );
-            let load = insight.sampler().pressure().loads.get(producer.index());
-            let sampled = load.and_then(|load| load.first_full);
-            let full = sampled.map(|at| exhausted.get(&producer).map_or(at, |it| at.min(*it)));
+            let full = insight.first_full(producer);
             self.add(subject, Measure::BufferFull, full.map(SimTime::as_seconds));
             let latency = insight.record_latency(simulation, [producer]);
             self.add(

@@ -1,7 +1,7 @@
 //! Words what each action did, and what the run would have been without any.
 
 use super::{Kind, Row};
-use crate::experiment::replay::actions::{Action, Credit, Response};
+use crate::experiment::replay::actions::{Action, Credit, Hindsight, Response};
 use crate::experiment::replay::toll::{Effect, Figure};
 use crate::insight::observation::events::message::count;
 use crate::report::harms;
@@ -12,6 +12,7 @@ use crate::text::strings::{append, escaped};
 pub(super) fn row(action: &Action, clock: Clock) -> Row {
     let mut row = Row::of_command(&action.commands[0], Kind::Action);
     row.note = action.commands.iter().find_map(|it| it.note()).map(escaped);
+    row.is_detail = !action.affects_clients();
     match &action.commands[1..] {
         [] => {}
         [next] if next.command.at == row.at => {
@@ -37,19 +38,21 @@ pub(super) fn row(action: &Action, clock: Clock) -> Row {
         Credit::Effects(effects) => {
             row.effects.clone_from(effects);
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
-            if let Some(later) = &action.in_hindsight {
-                let sense = |it: &Effect| (it.figure, it.is_gain());
-                let figure = match later.size().round() as u64 {
-                    0 => "none".to_owned(),
-                    size if sense(later) == sense(&effects[0]) => number::count(size),
-                    _ => phrase(later, &[]),
-                };
-                append(
-                    &mut phrases[0],
-                    format_args!(" ({figure} given the later actions)"),
-                );
-            } else if effects[0].figure == Figure::Abandoned && !effects[0].is_gain() {
-                phrases[0] += " (no notable net cost)";
+            match &action.hindsight {
+                Some(Hindsight::Differs(later)) => {
+                    let sense = |it: &Effect| (it.figure, it.is_gain());
+                    let figure = match later.size().round() as u64 {
+                        0 => "none".to_owned(),
+                        size if sense(later) == sense(&effects[0]) => number::count(size),
+                        _ => phrase(later, &[]),
+                    };
+                    append(
+                        &mut phrases[0],
+                        format_args!(" ({figure} given the later actions)"),
+                    );
+                }
+                Some(Hindsight::NoNetCost) => phrases[0] += " (no notable net cost)",
+                None => {}
             }
             phrases.join(", ")
         }

@@ -127,6 +127,10 @@ impl Victims<'_> {
             let ends = self.ends(period, &subjects).into_iter();
             rows.extend(ends.filter_map(|(to, subjects)| self.ending(problems, to, &subjects)));
         }
+
+        // Without its relapse, a recovery would mislead.
+        let is_detail = rows.len() > 1;
+        rows.iter_mut().for_each(|it| it.is_detail |= is_detail);
         rows
     }
 
@@ -181,22 +185,16 @@ impl Victims<'_> {
         let reason = self
             .reason(problems, at)
             .filter(|_| has_recovered && !is_group);
-        // A lesson tells how it ends, but not what in the cluster has ended it.
-        if self.run.follows_its_lesson() && reason.is_none() {
-            return None;
-        }
 
         let subject = self.subject(subjects, ["has", "have"]);
         let participle = self.words[1];
         if quiet < PRECISION {
-            return Some(Row::new(
-                now,
-                Kind::Recovery,
-                &format!("{subject} not {participle}"),
-            ));
+            let text = format!("{subject} not {participle}");
+            return Some(Row::new(now, Kind::Recovery, &text).detail_if(true));
         }
+        let is_detail = reason.is_none();
         let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
-        has_recovered.then(|| Row::new(at, Kind::Recovery, &text))
+        has_recovered.then(|| Row::new(at, Kind::Recovery, &text).detail_if(is_detail))
     }
 
     /// A producer whose load has ended has no trouble, and has not recovered either.

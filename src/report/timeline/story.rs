@@ -16,7 +16,6 @@ use crate::remedy::Remedy;
 use crate::session::Session;
 use crate::session::faults::triggers::Kind as TriggerKind;
 use crate::session::faults::{self, Fault};
-use crate::sim::fact::Fact;
 use crate::sim::time::SimTime;
 
 /// The most links that become steps of a problem that is told in full. Any other has one.
@@ -73,13 +72,13 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// In time order. Only the main problem has all its steps, unless a lesson explains it.
-    pub(in crate::report) fn rows(&self, is_main: bool) -> Vec<Row> {
-        let is_full = is_main && !self.run.follows_its_lesson();
+    /// In time order. Only the main problem has all its steps.
+    pub(in crate::report) fn rows(&self, is_full: bool) -> Vec<Row> {
         let mut rows = self.commands();
         rows.extend(self.steps(is_full, self.faults.is_empty() && rows.is_empty()));
         let earlier = self.before_action().filter(|_| is_full);
-        rows.extend(earlier.iter().flat_map(|it| it.steps(is_full, false)));
+        let steps = earlier.iter().flat_map(|it| it.steps(is_full, false));
+        rows.extend(steps.map(|it| it.detail_if(true)));
         rows.stable_sort_by_key(|it| it.at);
         rows
     }
@@ -131,10 +130,13 @@ impl<'a> Story<'a> {
         links.truncate(if is_full { STEPS_MAX } else { 1 });
         let mut steps: Vec<_> = links
             .iter()
-            .map(|&(link, it)| self.step(link, it))
+            .map(|&(link, it)| self.step(link, it).detail_if(true))
             .collect();
         if self.tested.is_some_and(|it| it.is_restart) {
-            let text = "the restart does the harm, with or without new settings";
+            let text = match self.harm.symptom {
+                Symptom::Unsent => "a process sends nothing while it restarts, with any settings",
+                _ => "the restart does the harm, with or without new settings",
+            };
             steps.insert(0, Row::new(self.began(), Kind::Step, text));
         }
 
@@ -144,8 +146,11 @@ impl<'a> Story<'a> {
         if is_counted && !is_full {
             steps.clear();
         }
-        rows.extend(steps);
-        rows.extend(buffer);
+        // The first step is never a detail.
+        for (index, step) in steps.into_iter().chain(buffer).enumerate() {
+            let is_detail = index > 0 && step.is_detail;
+            rows.push(step.detail_if(is_detail));
+        }
         rows.extend(harm.filter(|_| is_needed));
         rows
     }
@@ -289,15 +294,11 @@ impl<'a> Story<'a> {
     /// When a victim's buffer was first full, if the problem has filled it.
     fn buffer_row(&self) -> Option<Row> {
         let simulation = self.run.simulation();
-        let loads = &self.run.insight().sampler().pressure().loads;
         let victims = self.harm.whole();
         let paced = victims.producers().filter(|&it| !simulation.is_unpaced(it));
         let (at, producer) = paced
-            .filter_map(|it| Some((loads.get(it.index())?.first_full?, it)))
+            .filter_map(|it| Some((self.run.insight().first_full(it)?, it)))
             .min()?;
-        let mut markers = self.run.insight().log().markers().iter();
-        let exact = markers.find(|it| it.fact == Fact::PoolExhausted { producer });
-        let at = exact.map_or(at, |it| at.min(it.at));
 
         let is_queue = simulation.client_settings(producer).java().is_none();
         let buffer = if is_queue {
@@ -305,13 +306,24 @@ impl<'a> Story<'a> {
         } else {
             "buffer.memory"
         };
-        let text = format!(
-            "{buffer} of `{}` is full",
-            names::producer(simulation.config(), producer)
-        );
+        let name = names::producer(simulation.config(), producer);
+        let has = |kind| {
+            let finding = self.findings.of_symptom(Symptom::Warning(kind));
+            let mut parts = finding.iter().flat_map(|it| &it.finding.parts);
+            parts.any(|it| it.cause.has_root_of(self.cause) && (it.first..=it.last).contains(&at))
+        };
+        // That explains the harm to the records of healthy partitions.
+        let is_pinned = has(WarningKind::PartitionsOffline) && has(WarningKind::DeadLeaderPinsPool);
+        let text = if is_pinned {
+            format!(
+                "records without a leader fill {buffer} of `{name}`, which all partitions share"
+            )
+        } else {
+            format!("{buffer} of `{name}` is full")
+        };
         let is_own = matches!(self.harm.symptom.class(), Class::Delivery | Class::Delay)
             && (self.began()..=victims.last).contains(&at);
-        is_own.then(|| Row::new(at, Kind::Step, &text))
+        is_own.then(|| Row::new(at, Kind::Step, &text).detail_if(!is_pinned))
     }
 
     /// The rows of the commands behind it. An action has its own row, whatever harm it did.

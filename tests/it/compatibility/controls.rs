@@ -33,12 +33,19 @@ fn a_saved_session_has_its_timeline_and_the_commands_that_were_not_undone() {
 
 #[test]
 fn a_json_report_keeps_its_fields() {
-    let current = Sandbox::of(CONTROLS).run("run shop.toml --format json", 1);
-    let [released, current] = [json(CONTROLS, "report.json"), current.json()].map(|report| {
-        let mut found = BTreeSet::new();
-        fields("run", &report, &mut found);
-        found
-    });
+    let [mut released, mut current] = [BTreeSet::new(), BTreeSet::new()];
+    fields("run", &json(CONTROLS, "report.json"), &mut released);
+    // The best fix leaves out the deploy, and so its `targets` are empty. Without the deploy, it is
+    // a setting.
+    for set in [
+        "",
+        "--set \"timeline=[{at='5s',do='broker kill 1 --for 10s'}]\"",
+    ] {
+        let line = format!("run shop.toml --format json {set}");
+        let report = Sandbox::of(CONTROLS).run(&line, 1).json();
+        assert!(report["problems"][0]["fix"]["targets"].is_array());
+        fields("run", &report, &mut current);
+    }
     let missing: Vec<_> = released.difference(&current).collect();
     assert!(missing.is_empty(), "{missing:#?}");
 }

@@ -12,7 +12,7 @@ use crate::scenario::document::Role;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
-use crate::sim::command::operation::meaning::Effect;
+use crate::sim::command::operation::meaning::{Effect, Meaning};
 use crate::sim::command::property::Property;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
 use crate::sim::config::Peer;
@@ -77,7 +77,7 @@ pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem
             _ => actions.push(Action {
                 commands: vec![it],
                 credit,
-                in_hindsight: None,
+                hindsight: None,
             }),
         }
     }
@@ -87,8 +87,8 @@ pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem
 /// Whether a command belongs to the same typed line, loop or rollout as an action.
 fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
     let Given { command: last, .. } = &action.commands[action.commands.len() - 1];
-    let [earlier, later] =
-        [last, command].map(|it| it.operation.meanings(run.simulation().config()));
+    let config = run.simulation().config();
+    let [earlier, later] = [last, command].map(|it| it.operation.meanings(config));
     let is_alike = earlier
         .first()
         .zip(later.first())
@@ -103,20 +103,16 @@ fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
         )
     });
     let kinds = [last, command].map(|it| it.operation.commands.first().map(discriminant));
-    let subjects = |it: &Scheduled| -> Vec<_> {
-        let meanings = it.operation.meanings(run.simulation().config());
-        meanings
-            .iter()
-            .flat_map(|it| it.subjects().to_vec())
-            .collect()
+    let subjects = |meanings: &[Meaning]| -> Vec<_> {
+        let all = meanings.iter().flat_map(Meaning::subjects);
+        all.cloned().collect()
     };
+    let own = subjects(&later);
+    let mut commands = action.commands.iter();
     let is_rollout = restarts
         && kinds[0] == kinds[1]
         && command.at <= last.at + ROLLOUT_PAUSE
-        && action
-            .commands
-            .iter()
-            .all(|it| subjects(&it.command) != subjects(command));
+        && commands.all(|it| subjects(&it.command.operation.meanings(config)) != own);
     (is_alike && (last.at == command.at || is_rollout)) || run.are_typed_together([last, command])
 }
 

@@ -1,10 +1,11 @@
 //! The before-and-after table of a trial: its aim, every harm that either run has, and its price.
 
-use crate::experiment::effects::{MeasuredChange, Role, measures_of};
+use crate::experiment::effects::{MeasuredChange, Role, measures_of, of_symptom};
 use crate::experiment::replay::outcome::ReplayOutcome;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::measurement::hazard::Hazard;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::text::number;
@@ -21,37 +22,15 @@ pub(super) fn of(
     let prices: Vec<_> = with_role(|it| it == Role::Price).collect();
 
     let [before, after] = runs.map(harms);
-    let is_undelivered = |it: &&Symptom| it.class() == Class::Delivery;
-    let has_share = rows.iter().any(|it| it.measure == Some(Measure::Delivered));
-    let mut measures = Vec::new();
-    // The delivered share stands for several ways of missing records, beside the worst one left.
-    if [&before, &after]
-        .iter()
-        .any(|it| it.iter().filter(is_undelivered).count() > 1)
-    {
-        measures.push(Measure::Delivered);
-    } else if !has_share {
-        measures.extend(
-            before
-                .iter()
-                .find(is_undelivered)
-                .copied()
-                .and_then(measure_of),
-        );
+    let mut measures = of_missed([&before, &after], &rows, effects);
+    let others = before.iter().chain(&after).filter(|it| !is_missed(it));
+    measures.extend(others.clone().copied().filter_map(measure_of));
+    // More records can be late although they wait for less time.
+    let effect = |measure| effects.iter().find(|it| it.measure == Some(measure));
+    let is_adverse = |measure| effect(measure).map(|it| it.is_adverse);
+    if [Measure::Late, Measure::Latency].map(is_adverse) == [Some(true), Some(false)] {
+        measures.push(Measure::Latency);
     }
-    measures.extend(
-        after
-            .iter()
-            .find(is_undelivered)
-            .copied()
-            .and_then(measure_of),
-    );
-    let is_share = |it: &MeasuredChange| it.measure == Some(Measure::Delivered);
-    if effects.iter().any(is_share) && !run.follows_its_lesson() {
-        measures.push(Measure::Delivered);
-    }
-    let others = before.iter().chain(&after).filter(|it| !is_undelivered(it));
-    measures.extend(others.copied().filter_map(measure_of));
 
     for measure in measures {
         let is_own = |it: &MeasuredChange| it.measure == Some(measure);
@@ -60,12 +39,42 @@ pub(super) fn of(
             rows.extend(changed.or_else(|| of_totals(measure, runs)));
         }
     }
+    for &symptom in others.filter(|&&it| measure_of(it).is_none()) {
+        let row = of_symptom(symptom, runs.map(|it| it.amount(symptom)));
+        let row = row.filter(|row| rows.iter().all(|it| it.label != row.label));
+        rows.extend(row.map(|it| MeasuredChange {
+            role: Role::Other,
+            ..it
+        }));
+    }
     rows.extend(of_disk(runs, run));
     rows.extend(prices);
     if rows.is_empty() {
         rows.extend(effects.first().cloned());
     }
     rows
+}
+
+fn is_missed(symptom: &Symptom) -> bool {
+    symptom.class() == Class::Delivery || *symptom == Symptom::Ending(Hazard::RisingBacklog)
+}
+
+/// The measures for missed records. The delivered share stands for several ways of missing them,
+/// beside the worst one that is left.
+fn of_missed(
+    harms: [&[Symptom]; 2],
+    rows: &[MeasuredChange],
+    effects: &[MeasuredChange],
+) -> Vec<Measure> {
+    let [before, after] = harms.map(|it| Vec::from_iter(it.iter().copied().filter(is_missed)));
+    let is_share = |it: &MeasuredChange| it.measure == Some(Measure::Delivered);
+    let first = match before[..] {
+        [only] if after.len() <= 1 && !rows.iter().any(is_share) => measure_of(only),
+        [] if after.len() <= 1 && !effects.iter().any(is_share) => None,
+        _ => Some(Measure::Delivered),
+    };
+    let left = after.first().copied().and_then(measure_of);
+    first.into_iter().chain(left).collect()
 }
 
 /// The symptoms that harm the records of a run, or their readers.

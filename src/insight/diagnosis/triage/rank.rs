@@ -8,6 +8,9 @@ use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::why::Mechanism;
 use crate::sim::command::Command;
 
+/// A process that ends by itself can have this many records in hand.
+const IN_HAND_MAX: u64 = 5;
+
 /// Greater is worse. The fields decide in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Severity {
@@ -89,6 +92,9 @@ impl ProblemHarm {
                 Symptom::Records(Measure::Abandoned | Measure::Aborted),
                 Some((_, Command::Producer(..))),
             ) if !self.main().cause.has(Mechanism::HeldRecords) => Level::Unfinished,
+            (Symptom::Records(Measure::Abandoned), _) if self.amount <= IN_HAND_MAX => {
+                Level::Unfinished
+            }
             _ => Severity::of(self.symptom, self.main(), 0).level,
         }
     }

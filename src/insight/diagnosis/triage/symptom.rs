@@ -312,12 +312,9 @@ impl Amounts {
         own.map(|it| it.excess(symptom)).max().unwrap_or_default()
     }
 
-    /// The longest wait of these producers' late records.
-    pub(crate) fn longest_wait(&self, victims: &[ProducerIndex]) -> Option<SimSpan> {
-        let own = self
-            .stalls
-            .iter()
-            .filter(|it| victims.contains(&it.producer));
+    /// The longest wait of some producers' late records.
+    pub(crate) fn longest_wait(&self, is_own: impl Fn(ProducerIndex) -> bool) -> Option<SimSpan> {
+        let own = self.stalls.iter().filter(|it| is_own(it.producer));
         own.map(|it| it.late_max).max()
     }
 

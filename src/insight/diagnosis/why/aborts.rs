@@ -113,8 +113,14 @@ impl Context<'_> {
              open for longer than transaction.timeout.ms={}",
             abort.timeout_ms
         );
+        let brief = format!(
+            "transaction.timeout.ms={} is up, so the coordinator aborts",
+            abort.timeout_ms
+        );
         let stopped = || self.fault(self.process_change(producer, abort.started));
         let setting = "the application had neither committed nor aborted it".to_owned();
+        let setting = Link::since(abort.started, setting)
+            .briefly("the application leaves a transaction open".to_owned());
         let crash = Command::Producer(producer, ProducerFault::Crash);
         let change = self.process_change(producer, abort.started);
         let has_crashed = matches!(change, Cause::Command(it) if it.step == crash);
@@ -128,8 +134,8 @@ impl Context<'_> {
             .or_else(stopped)
             .or_else(|| self.fault(self.delay_cause(producer)))
             .or_else(|| self.earlier_fault(producer, evidence))
-            .unwrap_or_else(|| self.follow(Cause::Root(Link::since(abort.started, setting))))
-            .after(mechanism, Link::since(abort.at, text))
+            .unwrap_or_else(|| self.follow(Cause::Root(setting)))
+            .after(mechanism, Link::since(abort.at, text).briefly(brief))
     }
 
     /// The fault behind a rebalance of the group that feeds a producer, if there was one since a

@@ -226,32 +226,27 @@ impl Context<'_> {
             .replicas
             .iter()
             .find(|&it| !view.isr.contains(it) && Some(*it) != latest);
-        // No command shows that a broker is still catching up.
-        let mut lags = false;
-        let other = match earlier.zip(view.leader) {
-            Some((&broker, leader)) => {
-                let rack = |it: BrokerIndex| self.config().brokers[it.index()].rack.as_ref();
-                let is_same_rack = rack(broker).is_some() && rack(broker) == latest.and_then(rack);
-                let state = match obstacle::of_follower(broker, leader, self.simulation) {
-                    Some(it) if it.is_outage() && is_same_rack => {
-                        "shares a rack with another missing replica"
-                    }
-                    Some(it) if it.is_outage() => "is out of sync too",
-                    _ => {
-                        lags = true;
-                        "is running, but has not caught up"
-                    }
-                };
-                format!("; broker {} {state}", names::broker(self.config(), broker))
-            }
-            None => String::new(),
-        };
+        // Its state, and whether a command shows that.
+        let other = earlier.zip(view.leader).map(|(&broker, leader)| {
+            let rack = |it: BrokerIndex| self.config().brokers[it.index()].rack.as_ref();
+            let is_same_rack = rack(broker).is_some() && rack(broker) == latest.and_then(rack);
+            let obstacle = obstacle::of_follower(broker, leader, self.simulation);
+            let is_down = obstacle.is_some_and(|it| it.is_outage());
+            let state = match (is_down, is_same_rack) {
+                (true, true) => "shares a rack with another missing replica",
+                (true, false) => "is out of sync too",
+                (false, _) => "is running, but has not caught up",
+            };
+            let name = names::broker(self.config(), broker);
+            (format!("; broker {name} {state}"), is_down)
+        });
+        let (other, is_down) = other.unwrap_or_default();
         let state = format!("under min.insync.replicas={}", view.min_isr);
         let name = names::partition(self.config(), partition);
         let brief = self.counted(Health::UnderMinIsr, &state);
         let brief = brief.unwrap_or_else(|| format!("{name} is {state}"));
         (
-            Link::new(at, text + &other).briefly(if lags { brief + &other } else { brief }),
+            Link::new(at, text + &other).briefly(if is_down { brief } else { brief + &other }),
             self.lost_follower(&view),
         )
     }

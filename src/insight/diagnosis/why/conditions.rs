@@ -43,7 +43,10 @@ impl<'a> Context<'a> {
     pub(super) fn condition(self, condition: WarningKind, subject: Subject) -> (Link, Cause) {
         let definition = condition.definition();
         let (link, seen) = match condition.observe(subject, self.simulation) {
-            Some(Observed { at, message, seen }) => (Link::new(at, message.text), seen),
+            Some(Observed { at, message, seen }) => {
+                let link = Link::new(at, message.text.clone());
+                (link.headed(&message.text[..message.headline_bytes]), seen)
+            }
             None => (Link::now(definition.summary.to_owned()), None),
         };
         let cause = match (condition, subject) {

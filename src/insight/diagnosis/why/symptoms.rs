@@ -12,7 +12,6 @@ use crate::sim::command::operation::{Credential, Validity};
 use crate::sim::command::property::joins;
 use crate::sim::config::Peer;
 use crate::sim::config::host::ClientIndex;
-use crate::sim::fact::Fact;
 use crate::sim::fact::log_event::Denial;
 use crate::sim::fact::symptom::{Detail, Seen, SymptomKind};
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
@@ -59,12 +58,8 @@ impl<'a> Context<'a> {
         let events = self.insight.log().asides(0);
         let first = events
             .filter(|it| since <= it.at)
-            .find_map(|it| match it.fact {
-                Fact::Symptom(it) if it.kind == seen.symptom.kind && it.client == client => {
-                    Some(&**it)
-                }
-                _ => None,
-            });
+            .filter_map(|it| it.fact.symptom())
+            .find(|it| it.kind == seen.symptom.kind && it.client == client);
         let message = first.unwrap_or(&seen.symptom).message(self.config());
         let mut link = Link::now(message.text.clone());
         if matches!(seen.symptom.detail, Detail::AuthenticationFailed { .. }) {

@@ -157,12 +157,10 @@ impl<'a> Context<'a> {
             }
             _ => None,
         };
-        (
-            Link {
-                brief,
-                ..Link::now(text)
-            },
-            cause,
-        )
+        let link = Link {
+            brief,
+            ..Link::now(text)
+        };
+        (link.headed(warning.map_or("", Warning::headline)), cause)
     }
 }
