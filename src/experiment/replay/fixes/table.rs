@@ -25,10 +25,15 @@ pub(super) fn of(
     let mut measures = of_missed([&before, &after], &rows, effects);
     let others = before.iter().chain(&after).filter(|it| !is_missed(it));
     measures.extend(others.clone().copied().filter_map(measure_of));
-    // More records can be late although they wait for less time.
-    let effect = |measure| effects.iter().find(|it| it.measure == Some(measure));
-    let is_adverse = |measure| effect(measure).map(|it| it.is_adverse);
-    if [Measure::Late, Measure::Latency].map(is_adverse) == [Some(true), Some(false)] {
+    // More records can be late although their wait is much shorter.
+    let ratio = |measure| {
+        let [before, after] = effects
+            .iter()
+            .find(|it| it.measure == Some(measure))?
+            .amounts;
+        Some(after? / before?)
+    };
+    if ratio(Measure::Late) > Some(1.0) && ratio(Measure::Latency).is_some_and(|it| it <= 0.5) {
         measures.push(Measure::Latency);
     }
 

@@ -85,13 +85,14 @@ pub(super) fn mixed_serializers(topic: TopicIndex, checkup: &Checkup<'_>) -> Opt
             Some(topic),
             checkup,
         )?;
-        Some(Message::new(format!(
-            "producers `{}` and `{}` use different serializers for key {key} of topic `{}`, so Kafka \
-             partitions and compacts it as different keys",
+        let headline = format!(
+            "producers `{}` and `{}` use different serializers for key {key} of topic `{}`",
             names::producer(config, one.producer),
             names::producer(config, other.producer),
             names::topic(config, topic)
-        )))
+        );
+        let detail = ", so Kafka partitions and compacts it as different keys";
+        Some(Message::new(headline).and(detail))
     })
 }
 

@@ -113,10 +113,7 @@ impl Context<'_> {
              open for longer than transaction.timeout.ms={}",
             abort.timeout_ms
         );
-        let brief = format!(
-            "transaction.timeout.ms={} is up, so the coordinator aborts",
-            abort.timeout_ms
-        );
+        let brief = format!("transaction.timeout.ms={} is up", abort.timeout_ms);
         let stopped = || self.fault(self.process_change(producer, abort.started));
         let setting = "the application had neither committed nor aborted it".to_owned();
         let setting = Link::since(abort.started, setting)

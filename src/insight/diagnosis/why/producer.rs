@@ -238,7 +238,8 @@ impl<'a> Context<'a> {
         };
         let text =
             format!("brokers throttle the client: it exceeds its producer_byte_rate quota{limit}");
-        (Link::now(text), cause)
+        let brief = format!("brokers enforce a producer_byte_rate quota{limit}");
+        (Link::now(text).briefly(brief), cause)
     }
 
     pub(super) fn process_stopped(self, producer: ProducerIndex) -> (Link, Cause) {

@@ -60,11 +60,14 @@ impl<'a> Context<'a> {
             .filter(|it| since <= it.at)
             .filter_map(|it| it.fact.symptom())
             .find(|it| it.kind == seen.symptom.kind && it.client == client);
-        let message = first.unwrap_or(&seen.symptom).message(self.config());
-        let mut link = Link::now(message.text.clone());
-        if matches!(seen.symptom.detail, Detail::AuthenticationFailed { .. }) {
-            link = link.briefly(message.text[..message.headline_bytes].to_owned());
-        }
+        let first = first.unwrap_or(&seen.symptom);
+        let message = first.message(self.config());
+        // Every broker denies the same.
+        let brief = match first.detail {
+            Detail::AuthorizationFailed(_) => first.detail.to_string(),
+            _ => message.text[..message.headline_bytes].to_owned(),
+        };
+        let link = Link::now(message.text).briefly(brief);
         Some(cause.after(Mechanism::of_producer(kind, producer), link))
     }
 
