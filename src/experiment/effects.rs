@@ -30,7 +30,7 @@ const LARGE: f64 = 1.5;
 const CHANCE: f64 = 1.1;
 
 /// Readers wait for less than this at every commit of some applications.
-const BLOCKED_SECONDS: f64 = 5.0;
+pub(super) const BLOCKED_SECONDS: f64 = 5.0;
 /// The rescued records can make this many times their own number late, because they take time too.
 const RESCUED_MARGIN: f64 = 1.25;
 

@@ -177,7 +177,10 @@ impl Timeline {
         }
         if !rows.is_empty() {
             let actions = response.actions.iter();
-            rows.splice(..0, actions.map(|it| actions::row(it, run.clock())));
+            rows.splice(
+                ..0,
+                actions.map(|it| actions::row(it, &findings.outlook, run.clock())),
+            );
             rows.extend(others(run, findings, &causes, &rows));
             rows = distinct(rows);
             let problems: Vec<_> = told.iter().map(|&(it, _)| it).collect();

@@ -154,7 +154,16 @@ impl<'a> Draft<'a> {
             return self.is_advice.then_some(self.fix);
         }
         self.add_prerequisites(remedy);
-        (self.is_accepted() && !self.is_overridden()).then_some(self.fix)
+        // Only its first setting is essential, so another one can yield to a later deploy.
+        let mut changes = self.fix.changes.clone();
+        changes.retain(|it| !self.is_overridden(it));
+        if changes.first() != self.fix.changes.first() {
+            return None;
+        }
+        if changes.len() < self.fix.changes.len() {
+            self.fix = self.fix.only(|path| changes.iter().any(|it| it.0 == path));
+        }
+        self.is_accepted().then_some(self.fix)
     }
 
     /// Whether each producer starts with its changes and its other settings.
@@ -192,8 +201,8 @@ impl<'a> Draft<'a> {
         });
     }
 
-    /// Whether the timeline gives the clients another value for one of the settings.
-    fn is_overridden(&self) -> bool {
+    /// Whether the timeline gives the clients another value for a setting.
+    fn is_overridden(&self, (path, own): &(String, String)) -> bool {
         let timeline = self
             .run
             .scenario()
@@ -209,10 +218,7 @@ impl<'a> Draft<'a> {
                     .iter()
                     .any(|it| hosts.contains(&Peer::Producer(it.first)))
                     && deploy.settings.iter().any(|(key, value)| {
-                        let suffix = format!(".config.{key}");
-                        self.fix.changes.iter().any(|(path, own)| {
-                            path.ends_with(&suffix) && Some(own) != value.as_ref()
-                        })
+                        path.ends_with(&format!(".config.{key}")) && Some(own) != value.as_ref()
                     })
             })
     }

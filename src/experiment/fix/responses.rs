@@ -120,7 +120,13 @@ pub(crate) fn without(run: &Session, harmful: Vec<Fault>) -> Option<Fix> {
     }
     let names: Vec<_> = harmful
         .iter()
-        .map(|it| it.name(|it| format!("`{it}`")))
+        .map(|it| {
+            format!(
+                "{} at {}",
+                it.name(|it| format!("`{it}`")),
+                run.clock().at(it.at)
+            )
+        })
         .collect();
     let names: Vec<_> = names.iter().map(String::as_str).collect();
     let mut fix = Fix {

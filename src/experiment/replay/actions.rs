@@ -9,6 +9,7 @@ mod find;
 
 use std::rc::Rc;
 
+use super::fixes::verdict::EFFECT;
 use super::outcome::ReplayOutcome;
 use super::problem::TestedProblem;
 use super::toll::{Effect, Figure, Scale};
@@ -19,7 +20,6 @@ use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::rehearsal::log::Scheduled;
 use crate::session::Session;
-use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -51,11 +51,13 @@ pub(crate) struct Action {
     pub(crate) hindsight: Option<Hindsight>,
 }
 
-/// What the run without only one action shows, while all others stay.
+/// What the run without only one action adds to its credit.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Hindsight {
-    /// This figure tells another story than the action's credit.
-    Differs(Effect),
+    /// With the later actions, its main effect has this size.
+    Resized(Effect),
+    /// The later actions reverse this effect, so that its credit is what it did in the run itself.
+    Overturned(Effect),
     /// The action abandoned records, but about as many are missed without it.
     NoNetCost,
 }
@@ -118,13 +120,9 @@ impl Action {
         effects.extend(others.iter().filter_map(|it| scale.effect(it.figure, runs)));
 
         let has_main = effects.iter().any(|it| Some(it.figure) == main);
-        let hidden = main
-            .filter(|_| !has_main)
-            .and_then(|it| scale.effect(it, runs));
-        if effects.is_empty() {
+        let hides_main = !has_main && main.is_some_and(|it| scale.effect(it, runs).is_some());
+        if effects.is_empty() || hides_main {
             *effects = overall;
-        } else if hidden.is_some() {
-            self.hindsight = hidden.map(Hindsight::Differs);
         } else if leads && first.is_felt() {
             let nothing = Effect {
                 before: first.after,
@@ -133,24 +131,32 @@ impl Action {
             };
             let later = scale.effect(first.figure, runs).unwrap_or(nothing);
             let change = (first.before - first.after) - (later.before - later.after);
-            let differs = HINDSIGHT_SHARE * first.size() < change.abs();
-            self.hindsight = differs.then_some(Hindsight::Differs(later));
+            if later != nothing && later.is_gain() != first.is_gain() {
+                *effects = overall;
+                effects.stable_sort_by_key(|it| it.is_gain() == first.is_gain());
+                self.hindsight = Some(Hindsight::Overturned(first));
+            } else if HINDSIGHT_SHARE * first.size() < change.abs() {
+                self.hindsight = Some(Hindsight::Resized(later));
+            }
         }
     }
 
     /// Abandoned records may have been doomed anyway, which the run `without` this action shows.
     fn weigh_abandoned(&mut self, scale: Scale<'_>, without: &ReplayOutcome) {
         let abandons = |it: &Effect| it.figure == Figure::Abandoned && !it.is_gain();
-        if self.hindsight.is_none() && self.effects().first().is_some_and(abandons) {
+        if let (Credit::Effects(effects), None) = (&mut self.credit, self.hindsight)
+            && effects.first().is_some_and(abandons)
+        {
             let missed = scale.effect(Figure::Missed, [without, scale.actual]);
-            self.hindsight = Some(missed.map_or(Hindsight::NoNetCost, Hindsight::Differs));
+            effects.splice(..0, missed);
+            self.hindsight = missed.is_none().then_some(Hindsight::NoNetCost);
         }
     }
 
     /// Whether the run is worse for it in this figure, with all the other actions.
     pub(super) fn costs(&self, figure: Figure) -> bool {
         let effect = match &self.hindsight {
-            Some(Hindsight::Differs(later)) => Some(later),
+            Some(Hindsight::Resized(later)) => Some(later),
             _ => self.effects().first(),
         };
         effect.is_some_and(|it| it.figure == figure && it.before < it.after)
@@ -238,20 +244,13 @@ impl Replayer<'_> {
                 .map(|it| self.with_only(&actions, &first(it)))
                 .collect(),
         );
-        let unaided = self.known(&self.with_only(&actions, &first(0)));
+        let no_response = self.with_only(&actions, &first(0));
+        let unaided = self.known(&no_response);
 
         let findings = unaided.iter().flat_map(|it| &it.findings);
         let leads = findings.filter(|it| it.role == Role::Problem);
         let leads: Vec<_> = leads.map(|it| ProblemHarm::of(it, it.main)).collect();
-        let mut averted = Vec::new();
-        for fault in leads
-            .iter()
-            .filter_map(|it| self.fault_of(&it.main().cause))
-        {
-            push_new(&mut averted, fault);
-        }
-        let is_known = |fault: &Fault| problems.iter().any(|it| it.faults.contains(fault));
-        averted.retain(|&it| !is_known(&self.faults[it]));
+        let averted = self.averted(&no_response, &leads, problems);
         if problems.is_empty() && averted.is_empty() {
             return Response::default();
         }
@@ -275,6 +274,35 @@ impl Replayer<'_> {
             shed: scale.map_or(0, |it| it.shed(&actual)),
             averted,
         }
+    }
+
+    /// The faults that cause one of these `harms` of the run `unaided`, as a replay confirms, and
+    /// none of the `problems` of the run itself.
+    fn averted(
+        &mut self,
+        unaided: &Variation,
+        harms: &[ProblemHarm],
+        problems: &[TestedProblem],
+    ) -> Vec<usize> {
+        let mut averted = Vec::new();
+        for harm in harms {
+            let is_known = |&fault: &usize| {
+                let mut causes = problems.iter().flat_map(|it| &it.faults);
+                averted.contains(&fault) || causes.any(|it| *it == self.faults[fault])
+            };
+            let Some(fault) = self.fault_of(&harm.main().cause).filter(|it| !is_known(it)) else {
+                continue;
+            };
+            let mut faultless = unaided.clone();
+            push_new(&mut faultless.omitted, fault);
+            faultless.omitted.stable_sort_by_key(|&it| it);
+            if let (Some(with), Ok(without)) = (self.known(unaided), self.replay(&faultless))
+                && without.remainder(harm, &with) as f64 <= EFFECT * harm.amount as f64
+            {
+                averted.push(fault);
+            }
+        }
+        averted
     }
 
     /// The run with only the actions that are `kept`. It is the replay without some faults, if they

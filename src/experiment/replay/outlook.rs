@@ -61,6 +61,12 @@ impl Outlook {
         }
     }
 
+    /// What is in force, if the continued run has a new problem.
+    pub(crate) fn threats(&self) -> impl Iterator<Item = &Fault> {
+        let is_harmful = self.continuation.iter().any(|it| !it.problems.is_empty());
+        self.faults.iter().filter(move |_| is_harmful)
+    }
+
     pub(super) fn needs_continuation(&self) -> bool {
         !self.faults.is_empty() && self.continuation.is_none()
     }

@@ -1,9 +1,10 @@
 //! What an incident has cost in one run, and the figures in which two runs of it differ.
 
 use super::outcome::ReplayOutcome;
+use crate::experiment::effects::BLOCKED_SECONDS;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
-use crate::insight::measurement::accounts::{Delivery, PartitionAccount};
+use crate::insight::measurement::accounts::{Delivery, PartitionAccount, ProducerAccount};
 use crate::session::Session;
 
 /// Fewer records than this can differ with any change of timing.
@@ -118,14 +119,25 @@ impl Toll {
         let simulation = run.simulation();
         let partitions = run.insight().partitions().iter();
         let partitions = partitions.map(|it| PartitionAccount::of(it, simulation));
+        let service = |(name, (first, account)): (&str, (_, ProducerAccount))| {
+            // A pipeline reads the input of unfinished work again, so its shortfall is lag.
+            let mut sources = simulation.config().sources.iter();
+            let is_pipeline = sources.any(|it| it.producer == first);
+            let mut delivery = account.delivery();
+            if is_pipeline {
+                let finished = delivery
+                    .offered
+                    .saturating_sub(account.abandoned + account.aborted);
+                delivery.offered = finished.max(delivery.delivered);
+            }
+            Service {
+                name: name.to_owned(),
+                delivery,
+                is_paced: !is_pipeline && !simulation.is_unpaced(first),
+            }
+        };
         Self {
-            services: services
-                .map(|(name, (first, account))| Service {
-                    name: name.to_owned(),
-                    delivery: account.delivery(),
-                    is_paced: !run.simulation().is_unpaced(first),
-                })
-                .collect(),
+            services: services.map(service).collect(),
             ends_behind: periods
                 .clone()
                 .any(|it| run.now().since(it.to).as_seconds() < 1.0),
@@ -224,12 +236,12 @@ impl Scale<'_> {
         let least = match figure {
             Figure::Missed => records(0.01).max(RECORDS_MIN),
             Figure::Late => records(0.1).max(RECORDS_MIN),
-            Figure::ReadersWait => (0.1 * larger).max(2.0),
+            Figure::ReadersWait => (0.1 * larger).max(BLOCKED_SECONDS),
             Figure::PeakLag if runs.iter().all(|it| it.toll.seconds_behind == 0.0) => return None,
             Figure::PeakLag => (0.05 * larger).max(RECORDS_MIN),
             Figure::SecondsBehind => (0.05 * larger).max(5.0),
             // A restart abandons the few records that are in flight.
-            Figure::Abandoned => second.max(0.1 * larger).max(RECORDS_MIN),
+            Figure::Abandoned => (0.25 * second).max(0.1 * larger).max(RECORDS_MIN),
             Figure::LackingReplicas => 1.0,
             _ => (0.1 * larger).max(1.0),
         };

@@ -521,8 +521,8 @@ impl Link {
 
     /// If its text is too long for a timeline, the `headline` stands for it there.
     fn headed(mut self, headline: &str) -> Self {
-        /// About two lines of a report.
-        const BRIEF_BYTES_MAX: usize = 120;
+        /// What is sure to fit in two lines of a report.
+        const BRIEF_BYTES_MAX: usize = 100;
         if self.brief.is_none() && BRIEF_BYTES_MAX < self.text.len() {
             self.brief = Some(headline.to_owned());
         }

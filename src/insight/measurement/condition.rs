@@ -192,10 +192,9 @@ pub(in crate::insight) fn slow_callbacks(
 ) -> Option<Observed> {
     let share = saturated(simulation.thread_shares(producer).callbacks)?;
     let name = names::producer(simulation.config(), producer);
-    Some(Observed::now(format!(
-        "`{name}` spends {share} of the time in delivery callbacks, which limits its rate and looks \
-         like a slow broker"
-    )))
+    let headline = format!("`{name}` spends {share} of the time in delivery callbacks");
+    let detail = ", which limits its rate and looks like a slow broker";
+    Some(Observed::now(Message::new(headline).and(detail)))
 }
 
 pub(in crate::insight) fn compression_bound(

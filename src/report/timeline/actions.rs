@@ -2,6 +2,7 @@
 
 use super::{Kind, Row};
 use crate::experiment::replay::actions::{Action, Credit, Hindsight, Response};
+use crate::experiment::replay::outlook::Outlook;
 use crate::experiment::replay::toll::{Effect, Figure};
 use crate::insight::observation::events::message::count;
 use crate::report::harms;
@@ -9,7 +10,7 @@ use crate::text::clock::Clock;
 use crate::text::number;
 use crate::text::strings::{append, escaped};
 
-pub(super) fn row(action: &Action, clock: Clock) -> Row {
+pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
     let mut row = Row::of_command(&action.commands[0], Kind::Action);
     row.note = action.commands.iter().find_map(|it| it.note()).map(escaped);
     row.is_detail = !action.affects_clients();
@@ -33,27 +34,24 @@ pub(super) fn row(action: &Action, clock: Clock) -> Row {
         }
     }
 
+    let may_harm = outlook.threats().any(|it| action.has(&it.commands[0]));
     row.verdict = Some(match &action.credit {
+        Credit::Effects(effects) if effects.is_empty() && may_harm => "no effect yet".to_owned(),
         Credit::Effects(effects) if effects.is_empty() => "no effect".to_owned(),
         Credit::Effects(effects) => {
             row.effects.clone_from(effects);
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
-            match &action.hindsight {
-                Some(Hindsight::Differs(later)) => {
-                    let sense = |it: &Effect| (it.figure, it.is_gain());
-                    let figure = match later.size().round() as u64 {
-                        0 => "none".to_owned(),
-                        size if sense(later) == sense(&effects[0]) => number::count(size),
-                        _ => phrase(later, &[]),
-                    };
-                    append(
-                        &mut phrases[0],
-                        format_args!(" ({figure} given the later actions)"),
-                    );
+            phrases[0] += &match &action.hindsight {
+                Some(Hindsight::Resized(later)) => match later.size().round() as u64 {
+                    0 => " (none given the later actions)".to_owned(),
+                    size => format!(" ({} given the later actions)", number::count(size)),
+                },
+                Some(Hindsight::Overturned(own)) => {
+                    format!(" (without the later actions: {})", phrase(own, effects))
                 }
-                Some(Hindsight::NoNetCost) => phrases[0] += " (no notable net cost)",
-                None => {}
-            }
+                Some(Hindsight::NoNetCost) => " (no notable net cost)".to_owned(),
+                None => String::new(),
+            };
             phrases.join(", ")
         }
         Credit::Needed => "needed by a later action".to_owned(),
@@ -75,6 +73,7 @@ fn phrase(effect: &Effect, all: &[Effect]) -> String {
     match (effect.figure, effect.is_gain()) {
         (Figure::Missed, true) if is_net => format!("saved a net {records}"),
         (Figure::Missed | Figure::Lost, true) => format!("saved {records}"),
+        (Figure::Missed, false) if is_net => format!("cost a net {records}"),
         (Figure::Missed, false) => format!("cost {records}"),
         (Figure::Lost, false) => format!("lost {records}"),
         (Figure::Abandoned, true) => format!("kept {records} from being abandoned"),

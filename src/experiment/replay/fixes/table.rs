@@ -75,11 +75,12 @@ fn of_missed(
     let is_share = |it: &MeasuredChange| it.measure == Some(Measure::Delivered);
     let first = match before[..] {
         [only] if after.len() <= 1 && !rows.iter().any(is_share) => measure_of(only),
-        [] if after.len() <= 1 && !effects.iter().any(is_share) => None,
+        [] if after.len() <= 1 => None,
         _ => Some(Measure::Delivered),
     };
     let left = after.first().copied().and_then(measure_of);
-    first.into_iter().chain(left).collect()
+    let share = effects.iter().any(is_share).then_some(Measure::Delivered);
+    first.into_iter().chain(left).chain(share).collect()
 }
 
 /// The symptoms that harm the records of a run, or their readers.

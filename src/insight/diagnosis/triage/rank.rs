@@ -8,7 +8,7 @@ use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::why::Mechanism;
 use crate::sim::command::Command;
 
-/// A process that ends by itself can have this many records in hand.
+/// Any process can have this many records in hand when it ends.
 const IN_HAND_MAX: u64 = 5;
 
 /// Greater is worse. The fields decide in their order.
@@ -24,7 +24,7 @@ pub(super) struct Severity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Level {
     None,
-    /// Within a problem: the work that a process had in hand when it was stopped.
+    /// The work that a process had in hand when it ended.
     Unfinished,
     /// Records are written or read late.
     Delay,
@@ -72,7 +72,15 @@ impl ProblemHarm {
             (Symptom::Warning(_), Some(measure)) => amounts.total(measure),
             _ => self.main().amount,
         };
-        Severity::of(self.symptom, self.main(), records)
+        self.with_records(records)
+    }
+
+    fn with_records(&self, records: u64) -> Severity {
+        let mut severity = Severity::of(self.symptom, self.main(), records);
+        if self.symptom == Symptom::Records(Measure::Abandoned) && self.amount <= IN_HAND_MAX {
+            severity.level = Level::Unfinished;
+        }
+        severity
     }
 
     /// Whether it counts records that a running producer did not deliver.
@@ -92,10 +100,7 @@ impl ProblemHarm {
                 Symptom::Records(Measure::Abandoned | Measure::Aborted),
                 Some((_, Command::Producer(..))),
             ) if !self.main().cause.has(Mechanism::HeldRecords) => Level::Unfinished,
-            (Symptom::Records(Measure::Abandoned), _) if self.amount <= IN_HAND_MAX => {
-                Level::Unfinished
-            }
-            _ => Severity::of(self.symptom, self.main(), 0).level,
+            _ => self.with_records(0).level,
         }
     }
 }

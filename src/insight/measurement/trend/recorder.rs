@@ -7,7 +7,7 @@ use crate::compact::SortedMap;
 use crate::insight::measurement::accounts::thresholds::STALL;
 use crate::insight::measurement::accounts::{GroupAccount, PartitionAccount, READING_INTERVAL};
 use crate::insight::measurement::curve::Curve;
-use crate::insight::measurement::impact::Periods;
+use crate::insight::measurement::impact::{Periods, RECOVERY};
 use crate::insight::observation::ledger::Ledger;
 use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
 use crate::insight::observation::names;
@@ -40,6 +40,8 @@ pub(crate) struct ProducerCurves {
     pub(crate) trouble: Periods,
     /// The most records that a reading has found to be failed, unsent or duplicated.
     harmed: u64,
+    /// When that last rose.
+    harmed_at: SimTime,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
     /// The index of its service in [`Curves::latencies`].
@@ -219,6 +221,7 @@ impl Curves {
             let harmed = missed + tally.duplicated;
             if curves.harmed < harmed {
                 curves.harmed = harmed;
+                curves.harmed_at = simulation.now();
                 curves.trouble.note_trouble(simulation.now());
             }
         }
@@ -235,7 +238,13 @@ impl Curves {
             let view = &views.producers[producer.index()];
             let curves = self.of_producer(producer, simulation);
             if curves.fill.total < view.totals.records_acked {
-                curves.trouble.note_ack(curves.last_ack, simulation.now());
+                // An acknowledgement in the sample of a harm came before it, if silence followed.
+                let is_earlier = curves.last_ack == curves.harmed_at
+                    && RECOVERY < simulation.now().since(curves.last_ack);
+                let last_ack = Some(curves.last_ack).filter(|_| !is_earlier);
+                curves
+                    .trouble
+                    .note_ack(last_ack.unwrap_or_default(), simulation.now());
                 curves.last_ack = simulation.now();
             }
             curves.peak.raise_to(view);
