@@ -182,7 +182,9 @@ impl Context<'_> {
                 | Fact::TailCut { partition: it, .. } if it == partition)
         });
         let text = format!("the end of the log of {name} was truncated");
-        (Link::new(at, text), cause)
+        // Other partitions can lose records at the same time.
+        let brief = "records are truncated from the end of the log".to_owned();
+        (Link::new(at, text).briefly(brief), cause)
     }
 
     /// The latest cause that took a broker out of the cluster or cut it off from `leader`.

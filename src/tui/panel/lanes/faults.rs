@@ -113,7 +113,8 @@ fn spans(
         }
     }
 
-    let mut free = 0;
+    // The first columns after all lines and labels so far, and after the labels.
+    let [mut free, mut unlabelled] = [0; 2];
     for (index, (span, change)) in row.iter().enumerate() {
         let next = row.get(index + 1).map_or(width + 1, |it| it.0.start);
         let place = |label: &String| {
@@ -129,10 +130,16 @@ fn spans(
             };
             Some((x, label))
         };
+        // An action's shortest label is its number, which can lie on the line of a fault.
+        let number = change.labels.last().filter(|it| {
+            change.is_action && unlabelled <= span.end && span.end + text::width(it) <= next
+        });
         let label = change.labels.iter().find_map(place);
+        let label = label.or(number.map(|it| (span.end, it.clone())));
         free = free.max(span.end + 1);
         if let Some((x, label)) = label {
-            free = free.max(x + text::width(&label) + 1);
+            unlabelled = x + text::width(&label);
+            free = free.max(unlabelled + 1);
             spans.push((x, styled(label, change)));
         }
         if scene.window().from <= change.from {

@@ -372,6 +372,15 @@ fn a_picture_has_the_times_notes_and_effects_of_the_report_and_no_keys() {
 }
 
 #[test]
+fn an_action_on_the_line_of_a_fault_keeps_its_number() {
+    let line = "shot early-election.toml --size 80x24 --format txt";
+    let picture = Sandbox::of("answers").run(line, 0).out;
+    let lane = picture.lines().find(|it| it.contains("faults"));
+    let marks = ["●1", "●2", "●3"].map(|mark| lane.is_some_and(|it| it.contains(mark)));
+    assert_eq!(marks, [true; 3], "{picture}");
+}
+
+#[test]
 fn a_comparison_is_drawn_if_its_file_is_a_picture() {
     let sandbox = Sandbox::of("answers");
     let diff = "diff filling.toml --b linger.ms=5 -o";
