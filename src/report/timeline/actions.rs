@@ -41,7 +41,7 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
         Credit::Effects(effects) => {
             row.effects.clone_from(effects);
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
-            phrases[0] += &match &action.hindsight {
+            let remark = match &action.hindsight {
                 Some(Hindsight::Resized(later)) => match later.size().round() as u64 {
                     0 => " (none given the later actions)".to_owned(),
                     size => format!(" ({} given the later actions)", number::count(size)),
@@ -52,6 +52,7 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
                 Some(Hindsight::NoNetCost) => " (no notable net cost)".to_owned(),
                 None => String::new(),
             };
+            phrases[0] += &remark;
             phrases.join(", ")
         }
         Credit::Needed => "needed by a later action".to_owned(),

@@ -130,7 +130,9 @@ impl Victims<'_> {
 
         // Without its relapse, a recovery would mislead.
         let is_detail = rows.len() > 1;
-        rows.iter_mut().for_each(|it| it.is_detail |= is_detail);
+        for row in &mut rows {
+            row.is_detail |= is_detail;
+        }
         rows
     }
 

@@ -23,7 +23,7 @@ pub(super) fn of(
 
     let [before, after] = runs.map(harms);
     let mut measures = of_missed([&before, &after], &rows, effects);
-    let others = before.iter().chain(&after).filter(|it| !is_missed(it));
+    let others = before.iter().chain(&after).filter(|&&it| !is_missed(it));
     measures.extend(others.clone().copied().filter_map(measure_of));
     // More records can be late although their wait is much shorter.
     let ratio = |measure| {
@@ -60,8 +60,8 @@ pub(super) fn of(
     rows
 }
 
-fn is_missed(symptom: &Symptom) -> bool {
-    symptom.class() == Class::Delivery || *symptom == Symptom::Ending(Hazard::RisingBacklog)
+fn is_missed(symptom: Symptom) -> bool {
+    symptom.class() == Class::Delivery || symptom == Symptom::Ending(Hazard::RisingBacklog)
 }
 
 /// The measures for missed records. The delivered share stands for several ways of missing them,
@@ -71,7 +71,8 @@ fn of_missed(
     rows: &[MeasuredChange],
     effects: &[MeasuredChange],
 ) -> Vec<Measure> {
-    let [before, after] = harms.map(|it| Vec::from_iter(it.iter().copied().filter(is_missed)));
+    let [before, after] =
+        harms.map(|all| -> Vec<_> { all.iter().copied().filter(|&it| is_missed(it)).collect() });
     let is_share = |it: &MeasuredChange| it.measure == Some(Measure::Delivered);
     let first = match before[..] {
         [only] if after.len() <= 1 && !rows.iter().any(is_share) => measure_of(only),

@@ -233,7 +233,7 @@ impl Context<'_> {
             let rack = |it: BrokerIndex| self.config().brokers[it.index()].rack.as_ref();
             let is_same_rack = rack(broker).is_some() && rack(broker) == latest.and_then(rack);
             let obstacle = obstacle::of_follower(broker, leader, self.simulation);
-            let is_down = obstacle.is_some_and(|it| it.is_outage());
+            let is_down = obstacle.is_some_and(obstacle::Obstacle::is_outage);
             let state = match (is_down, is_same_rack) {
                 (true, true) => "shares a rack with another missing replica",
                 (true, false) => "is out of sync too",
