@@ -54,6 +54,8 @@ pub(crate) struct Fix {
     ended_at: Option<String>,
     /// What an operator would have run, and when, as a sentence.
     response: Option<String>,
+    /// A sentence on the actions that it leaves out beside its changes.
+    spared: Option<String>,
     /// The changes as the user would make them.
     shown: Vec<Shown>,
     /// The changes whose values replays choose.
@@ -99,7 +101,10 @@ impl Fix {
     /// Whether it only leaves out a fault that nobody chose, such as a crash or a surge. That tests
     /// a cause, and is no fix.
     pub(crate) fn is_counterfactual(&self) -> bool {
-        let remedy = self.remedies.first().filter(|_| !self.omitted.is_empty());
+        let remedy = self
+            .remedies
+            .first()
+            .filter(|_| !self.omitted.is_empty() && self.spared.is_none());
         remedy.is_some_and(|it| it.approach() != Approach::Setting)
     }
 
@@ -156,6 +161,7 @@ impl Fix {
                 .into_iter()
                 .chain(instruction)
                 .chain(prices)
+                .chain(self.spared.clone())
                 .collect();
         }
 
@@ -163,12 +169,16 @@ impl Fix {
             .remedies
             .iter()
             .flat_map(|&it| [self.advice_for(it), it.definition().price.to_owned()]);
-        all.filter(|it| !it.is_empty()).chain(instruction).collect()
+        let last = instruction.into_iter().chain(self.spared.clone());
+        all.filter(|it| !it.is_empty()).chain(last).collect()
     }
 
     /// The `--set` arguments that apply the fix, with secrets masked.
     pub(crate) fn overrides(&self) -> Vec<String> {
-        let changes = lesson::overrides(&self.changes)
+        // An omission has the whole timeline.
+        let mut changes = self.changes.clone();
+        changes.retain(|(path, _)| self.omission.is_none() || !path.starts_with("timeline"));
+        let changes = lesson::overrides(&changes)
             .into_iter()
             .map(|it| redact_override(&it));
         changes.chain(self.omission.clone()).collect()

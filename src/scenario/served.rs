@@ -215,7 +215,7 @@ impl Scenario {
     /// Replaces this producer with real clients. A service name means its first instance.
     pub(crate) fn served(mut self, name: &str, is_open_ended: bool) -> Result<Self, String> {
         let producer = self.find_producer(name)?;
-        if self.config.sources.iter().any(|it| it.producer == producer) {
+        if self.config.has_source(producer) {
             let name = escaped(name);
             return Err(format!(
                 "--as cannot replace `{name}`, because it has a `source`, and real consumers \

@@ -128,6 +128,11 @@ impl Config {
         producers.any(|producer| producer.client.transactional_id().is_some())
     }
 
+    /// Whether a producer's load reads its records from a topic.
+    pub(crate) fn has_source(&self, producer: ProducerIndex) -> bool {
+        self.sources.iter().any(|it| it.producer == producer)
+    }
+
     /// Whether a member of this group has `isolation.level=read_committed`.
     pub(crate) fn reads_committed(&self, group: GroupIndex) -> bool {
         let mut members = self.consumers.iter().filter(|it| it.group == group);

@@ -77,6 +77,9 @@ pub struct Producer {
     application: Option<Application>,
     /// The application of a crashed or exited process. Its loads still accrue unsent records.
     ended: Option<Box<Application>>,
+    /// When they stop doing so. The load of a clone ends with its process.
+    load_end: SimTime,
+    turns: clone::Turns,
     settings: ClientConfig,
     given: Vec<(String, String)>,
     keys: Vec<LoadKeys>,
@@ -131,6 +134,8 @@ impl Producer {
             client: None,
             application: None,
             ended: None,
+            load_end: SimTime::NEVER,
+            turns: clone::Turns::default(),
             keys,
             start: producer.start,
             process_start: producer.start,
@@ -489,6 +494,9 @@ impl Producer {
             let stall = &mut self.earlier.unsent.longest_stall;
             *stall = application.end_waits(ctx.now).max(*stall);
             self.ended = Some(Box::new(application));
+            if ctx.config.original_of(self.me) != self.me {
+                self.load_end = ctx.now;
+            }
         }
         self.state = state;
         for message in std::mem::take(&mut self.stalled) {

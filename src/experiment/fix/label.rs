@@ -93,6 +93,11 @@ impl Fix {
 
     /// `` `acks=all` on producer `trips`, `min.insync.replicas=2` on topic `events` ``.
     pub(crate) fn label(&self) -> String {
+        let all = self.without(code).into_iter().chain(self.changes_label());
+        all.collect::<Vec<_>>().join(", and with ")
+    }
+
+    fn changes_label(&self) -> Option<String> {
         let mut parts = Vec::new();
         for groups in self
             .targets()
@@ -115,9 +120,7 @@ impl Fix {
                 .sum();
             parts.extend((others > 0).then(|| format!("similar values on {others} more")));
         }
-        let changes = (!parts.is_empty()).then(|| parts.join(", "));
-        let all: Vec<_> = self.without(code).into_iter().chain(changes).collect();
-        all.join(", and with ")
+        (!parts.is_empty()).then(|| parts.join(", "))
     }
 
     /// Each change from its value in `run` to the new one, with units and with its target:
@@ -208,9 +211,9 @@ impl Fix {
     /// A sentence with its label. Changes to an application, a cluster or a timeline only stand for
     /// what the user would do.
     pub(crate) fn instruction(&self) -> String {
-        let label = self.label();
-        if !self.omitted.is_empty() {
-            format!("To simulate that, run {label}.")
+        let label = self.changes_label().unwrap_or_default();
+        if !self.omitted.is_empty() && self.spared.is_none() {
+            format!("To simulate that, run {}.", self.label())
         } else if self.shown.iter().all(Shown::is_setting) {
             format!("Set {label}.")
         } else {

@@ -10,7 +10,7 @@ use crate::insight::observation::names;
 use crate::kafka::acl::ResourceType;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
-use crate::scenario::quoted;
+use crate::scenario::{Scenario, quoted};
 use crate::secrets::masked;
 use crate::session::Session;
 use crate::session::faults::{Fault, ended_at};
@@ -43,7 +43,10 @@ impl Entry<'_> {
 
 /// In time order, without those that the run leaves out.
 fn entries(run: &Session) -> Vec<Entry<'_>> {
-    let scenario = run.scenario();
+    entries_of(run.scenario(), run)
+}
+
+fn entries_of<'a>(scenario: &'a Scenario, run: &Session) -> Vec<Entry<'a>> {
     let written = scenario.document.timeline_entries().into_iter();
     let all = written
         .zip(&scenario.config.timeline)
@@ -89,12 +92,17 @@ pub(super) fn repairs(run: &Session, causes: &[&Fault]) -> Vec<Fix> {
 impl Fix {
     /// Completes a fix whose `omitted` faults are known.
     pub(super) fn describe_omission(&mut self, run: &Session) {
-        let kept = entries(run)
+        self.omit_from(run.scenario(), run);
+        self.ended_at = ended_at(&self.omitted, run.now()).map(|it| run.clock().at(it));
+    }
+
+    /// `scenario` is that of the run, with the changes of this fix.
+    pub(super) fn omit_from(&mut self, scenario: &Scenario, run: &Session) {
+        let kept = entries_of(scenario, run)
             .into_iter()
             .filter(|it| !self.omitted.iter().any(|fault| it.is_in(fault)));
         let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
         self.omission = Some(format!("timeline=[{}]", kept.join(",")));
-        self.ended_at = ended_at(&self.omitted, run.now()).map(|it| run.clock().at(it));
     }
 }
 

@@ -9,6 +9,7 @@ use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::observation::names;
 use crate::remedy::Remedy;
 use crate::scenario::document::short_time;
+use crate::scenario::lesson;
 use crate::secrets::masked;
 use crate::session::Session;
 use crate::session::faults::Fault;
@@ -115,31 +116,41 @@ pub(crate) fn proposals(
 
 /// The run without its `harmful` actions, if it has any.
 pub(crate) fn without(run: &Session, harmful: Vec<Fault>) -> Option<Fix> {
-    if !(1..=COMMANDS_MAX).contains(&harmful.len()) {
-        return None;
-    }
-    let names: Vec<_> = harmful
-        .iter()
-        .map(|it| {
-            format!(
-                "{} at {}",
-                it.name(|it| format!("`{it}`")),
-                run.clock().at(it.at)
-            )
-        })
-        .collect();
-    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    let names = names_of(&harmful, run)?;
     let mut fix = Fix {
         remedies: vec![Remedy::LeaveOutAction],
-        response: Some(format!(
-            "Leave out {}, which made the incident worse.",
-            listed(&names, "and")
-        )),
+        response: Some(format!("Leave out {names}, which made the incident worse.")),
         omitted: harmful,
         ..Fix::default()
     };
     fix.describe_omission(run);
     Some(fix)
+}
+
+/// A fix that only has changes, in a run without some of its `actions`.
+pub(crate) fn sparing(run: &Session, fix: &Fix, actions: &[Fault]) -> Option<Fix> {
+    let names = names_of(actions, run).filter(|_| fix.omitted.is_empty())?;
+    let changed = run.scenario().with_sets(&lesson::overrides(&fix.changes));
+    let mut fix = Fix {
+        omitted: actions.to_vec(),
+        spared: Some(format!("Leave out {names}.")),
+        ..fix.clone()
+    };
+    fix.omit_from(&changed.ok()?, run);
+    Some(fix)
+}
+
+/// `None` without any, or with too many for one response.
+fn names_of(actions: &[Fault], run: &Session) -> Option<String> {
+    let name = |it: &Fault| {
+        let command = it.name(|it| format!("`{it}`"));
+        format!("{command} at {}", run.clock().at(it.at))
+    };
+    let names: Vec<_> = actions.iter().map(name).collect();
+    let names: Vec<_> = names.iter().map(String::as_str).collect();
+    (1..=COMMANDS_MAX)
+        .contains(&names.len())
+        .then(|| listed(&names, "and"))
 }
 
 /// The commands with which an operator ends a fault, or takes its broker out of service. One with

@@ -20,6 +20,7 @@ use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::rehearsal::log::Scheduled;
 use crate::session::Session;
+use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -52,12 +53,13 @@ pub(crate) struct Action {
 }
 
 /// What the run without only one action adds to its credit.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Hindsight {
     /// With the later actions, its main effect has this size.
     Resized(Effect),
-    /// The later actions reverse this effect, so that its credit is what it did in the run itself.
-    Overturned(Effect),
+    /// The later actions reverse the first of these effects, so that its credit is what it did in
+    /// the run itself.
+    Overturned(Vec<Effect>),
     /// The action abandoned records, but about as many are missed without it.
     NoNetCost,
 }
@@ -114,6 +116,7 @@ impl Action {
             return;
         };
 
+        let own = effects.clone();
         // Only the leading figure can be of a run without the later actions. Damage is never.
         let leads = !first.figure.is_damage();
         let others = effects.split_off(leads.into());
@@ -134,7 +137,7 @@ impl Action {
             if later != nothing && later.is_gain() != first.is_gain() {
                 *effects = overall;
                 effects.stable_sort_by_key(|it| it.is_gain() == first.is_gain());
-                self.hindsight = Some(Hindsight::Overturned(first));
+                self.hindsight = Some(Hindsight::Overturned(own));
             } else if HINDSIGHT_SHARE * first.size() < change.abs() {
                 self.hindsight = Some(Hindsight::Resized(later));
             }
@@ -144,7 +147,7 @@ impl Action {
     /// Abandoned records may have been doomed anyway, which the run `without` this action shows.
     fn weigh_abandoned(&mut self, scale: Scale<'_>, without: &ReplayOutcome) {
         let abandons = |it: &Effect| it.figure == Figure::Abandoned && !it.is_gain();
-        if let (Credit::Effects(effects), None) = (&mut self.credit, self.hindsight)
+        if let (Credit::Effects(effects), None) = (&mut self.credit, &self.hindsight)
             && effects.first().is_some_and(abandons)
         {
             let missed = scale.effect(Figure::Missed, [without, scale.actual]);
@@ -172,7 +175,7 @@ impl Response {
     /// Whether a run has an action after a fault, whatever its problems. A lesson that shows a
     /// procedure working is no incident.
     pub(crate) fn may_have_averted(run: &Session) -> bool {
-        !run.follows_its_lesson() && !find::actions(run, &run.suspect_faults(), &[]).is_empty()
+        !run.follows_its_lesson() && !find::actions(run, &run.suspect_faults(), &[], &[]).is_empty()
     }
 
     /// Whether a problem is only the rebalance after an action, whose credit includes that.
@@ -226,8 +229,9 @@ fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
 
 impl Replayer<'_> {
     pub(super) fn measure_actions(&mut self, problems: &[TestedProblem]) -> Response {
-        let mut actions = find::actions(self.run, &self.faults, problems);
-        if actions.is_empty() || (problems.is_empty() && !Response::may_have_averted(self.run)) {
+        let helpful = self.helpful(problems);
+        let mut actions = find::actions(self.run, &self.faults, problems, &helpful);
+        if actions.is_empty() || (problems.is_empty() && self.run.follows_its_lesson()) {
             return Response::default();
         }
 
@@ -274,6 +278,22 @@ impl Replayer<'_> {
             shed: scale.map_or(0, |it| it.shed(&actual)),
             averted,
         }
+    }
+
+    /// The causes of problems without which another problem is worse, by the replays so far.
+    fn helpful(&self, problems: &[TestedProblem]) -> Vec<Fault> {
+        let actual = self.original();
+        let helps = |&(index, _): &(usize, &Fault)| {
+            self.known(&Variation::without(index, 0))
+                .is_some_and(|without| {
+                    let mut leads = problems.iter().map(TestedProblem::lead);
+                    leads.any(|it| {
+                        it.amount as f64 <= EFFECT * without.remainder(it, &actual) as f64
+                    })
+                })
+        };
+        let all = self.faults.iter().enumerate();
+        all.filter(helps).map(|(_, it)| it.clone()).collect()
     }
 
     /// The faults that cause one of these `harms` of the run `unaided`, as a replay confirms, and

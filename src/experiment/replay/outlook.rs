@@ -61,10 +61,11 @@ impl Outlook {
         }
     }
 
-    /// What is in force, if the continued run has a new problem.
+    /// What is in force, and is behind a new problem of the continued run.
     pub(crate) fn threats(&self) -> impl Iterator<Item = &Fault> {
-        let is_harmful = self.continuation.iter().any(|it| !it.problems.is_empty());
-        self.faults.iter().filter(move |_| is_harmful)
+        let problems = self.continuation.iter().flat_map(|it| &it.problems);
+        let harms = problems.flat_map(|it| &it.harms);
+        harms.flat_map(|it| faults::behind(&self.faults, it))
     }
 
     pub(super) fn needs_continuation(&self) -> bool {

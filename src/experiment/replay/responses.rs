@@ -8,7 +8,8 @@ use super::toll::{Figure, Scale};
 use super::{ESSENTIAL_EVENTS, Replayer};
 use crate::experiment::fix::Fix;
 use crate::experiment::fix::responses::{self, Moment};
-use crate::insight::diagnosis::triage::Class;
+use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm};
+use crate::remedy::Approach;
 use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
 
@@ -24,11 +25,81 @@ impl Replayer<'_> {
         for tested in problems.iter_mut().take(self.fixed_problems) {
             self.respond_to(tested, response, fix.take());
         }
+        if let Some(worst) = problems.iter_mut().take(self.fixed_problems).next() {
+            self.spare_actions(worst, response);
+        }
+    }
+
+    /// A replay keeps the run's actions, which can spoil a fix. So the best fixes are also tried
+    /// without the harmful actions, and those that prevent the incident without any.
+    fn spare_actions(&mut self, tested: &mut TestedProblem, response: &Response) -> Option<()> {
+        let lead = tested.lead();
+        let actual = self.original();
+        let scale = Scale::of_run(&actual, lead);
+        let prices = |trial: &Trial| trial.table.iter().filter(|it| it.is_worse).count();
+        let best = tested.trials.first().filter(|_| self.can_respond(lead))?;
+        let is_helpful = best.verdict == FixVerdict::Helps;
+        let least = if is_helpful {
+            self.harm(best, scale)
+        } else {
+            scale.harm(&actual)
+        };
+        if is_helpful && prices(best) == 0 && least <= (1.0 - LEAD) * scale.harm(&actual) {
+            return None;
+        }
+
+        let harmful = self.harmful(response);
+        let felt = self.faults_of(response.actions.iter().filter(|it| it.affects_clients()));
+        let mut fixes = Vec::new();
+        let changes = tested.trials.iter().map(|it| &it.fix);
+        for fix in changes
+            .filter(|it| it.omitted.is_empty() && !it.is_last_resort())
+            .take(2)
+        {
+            fixes.extend(responses::sparing(self.run, fix, &harmful));
+            if fix.approach() != Approach::Response && felt != harmful {
+                fixes.extend(responses::sparing(self.run, fix, &felt));
+            }
+        }
+        let trial = self.least_harmful(&tested.problem, fixes, scale)?;
+        let harm = self.harm(&trial, scale);
+        let is_better = harm < LEAD * least && prices(&trial) <= prices(best);
+        let is_cheaper = LEAD * harm <= least && prices(&trial) < prices(best);
+        (is_better || is_cheaper || !is_helpful).then(|| tested.trials.insert(0, trial))
+    }
+
+    fn can_respond(&self, lead: &ProblemHarm) -> bool {
+        (Class::Delivery..=Class::Delay).contains(&lead.symptom.class()) && !self.run.is_live()
+    }
+
+    fn harm(&self, trial: &Trial, scale: Scale<'_>) -> f64 {
+        let outcome = self.known(&self.variation(&trial.fix));
+        outcome.map_or(f64::INFINITY, |it| scale.harm(&it))
+    }
+
+    /// The trial that leaves the least harm, of those that help.
+    fn least_harmful(
+        &mut self,
+        problem: &Problem,
+        fixes: Vec<Fix>,
+        scale: Scale<'_>,
+    ) -> Option<Trial> {
+        self.essential = ESSENTIAL_EVENTS;
+        self.replay_all(fixes.iter().map(|it| self.variation(it)).collect());
+        let trials = fixes
+            .into_iter()
+            .filter_map(|it| self.probe(problem, problem.lead(), it));
+        let trials: Vec<_> = trials
+            .filter(|it| it.verdict == FixVerdict::Helps)
+            .collect();
+        trials
+            .into_iter()
+            .min_by(|a, b| self.harm(a, scale).total_cmp(&self.harm(b, scale)))
     }
 
     fn respond_to(&mut self, tested: &mut TestedProblem, response: &Response, other: Option<Fix>) {
         let lead = tested.lead();
-        if !(Class::Delivery..=Class::Delay).contains(&lead.symptom.class()) || self.run.is_live() {
+        if !self.can_respond(lead) {
             return;
         }
         let causes = tested
@@ -44,30 +115,10 @@ impl Replayer<'_> {
         let sooner = moment.map(|it| responses::proposals(self.run, it, &own, &causes, lead));
         let mut fixes = sooner.unwrap_or_default();
         fixes.extend(other);
-        self.essential = ESSENTIAL_EVENTS;
-        self.replay_all(fixes.iter().map(|it| self.variation(it)).collect());
 
         let actual = self.original();
-        let scale = Scale {
-            unaided: &actual,
-            actual: &actual,
-            lead: Some(lead),
-            symptoms: &[],
-        };
-        let trials = fixes
-            .into_iter()
-            .filter_map(|it| self.probe(&tested.problem, lead, it));
-        let trials: Vec<_> = trials
-            .filter(|it| it.verdict == FixVerdict::Helps)
-            .collect();
-        let harm = |trial: &Trial| {
-            let outcome = self.known(&self.variation(&trial.fix));
-            outcome.map_or(f64::INFINITY, |it| scale.harm(&it))
-        };
-        let Some(best) = trials
-            .into_iter()
-            .min_by(|a, b| harm(a).total_cmp(&harm(b)))
-        else {
+        let scale = Scale::of_run(&actual, lead);
+        let Some(best) = self.least_harmful(&tested.problem, fixes, scale) else {
             return;
         };
 
@@ -79,14 +130,18 @@ impl Replayer<'_> {
             return;
         }
         let rival = tested.tested_fix().filter(|it| !it.fix.is_last_resort());
-        let is_second = rival.is_some_and(|it| LEAD * harm(it) <= harm(&best));
+        let is_second =
+            rival.is_some_and(|it| LEAD * self.harm(it, scale) <= self.harm(&best, scale));
         tested.trials.insert(is_second.into(), best);
     }
 
     /// The commands of the actions that have made the incident worse.
     fn harmful(&self, response: &Response) -> Vec<Fault> {
         let figure = response.total.map_or(Figure::Missed, |it| it.figure);
-        let actions = response.actions.iter().filter(|it| it.costs(figure));
+        self.faults_of(response.actions.iter().filter(|it| it.costs(figure)))
+    }
+
+    fn faults_of<'a>(&self, actions: impl Iterator<Item = &'a Action> + Clone) -> Vec<Fault> {
         let mut faults = self.faults.clone();
         faults.retain(|fault| actions.clone().any(|it| it.has(&fault.commands[0])));
         faults

@@ -4,6 +4,7 @@ use super::outcome::ReplayOutcome;
 use crate::experiment::effects::BLOCKED_SECONDS;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
+use crate::insight::measurement::accounts::thresholds::IN_HAND_MAX;
 use crate::insight::measurement::accounts::{Delivery, PartitionAccount, ProducerAccount};
 use crate::session::Session;
 
@@ -27,6 +28,8 @@ pub(super) struct Toll {
 struct Service {
     name: String,
     delivery: Delivery,
+    /// The offered records, and those that the accounts excuse.
+    scheduled: u64,
     is_paced: bool,
 }
 
@@ -121,8 +124,7 @@ impl Toll {
         let partitions = partitions.map(|it| PartitionAccount::of(it, simulation));
         let service = |(name, (first, account)): (&str, (_, ProducerAccount))| {
             // A pipeline reads the input of unfinished work again, so its shortfall is lag.
-            let mut sources = simulation.config().sources.iter();
-            let is_pipeline = sources.any(|it| it.producer == first);
+            let is_pipeline = simulation.config().has_source(first);
             let mut delivery = account.delivery();
             if is_pipeline {
                 let finished = delivery
@@ -133,6 +135,7 @@ impl Toll {
             Service {
                 name: name.to_owned(),
                 delivery,
+                scheduled: delivery.offered + account.skipped,
                 is_paced: !is_pipeline && !simulation.is_unpaced(first),
             }
         };
@@ -149,9 +152,9 @@ impl Toll {
         }
     }
 
-    fn offered_by(&self, name: &str) -> u64 {
+    fn scheduled_by(&self, name: &str) -> u64 {
         let service = self.services.iter().find(|it| it.name == name);
-        service.map_or(0, |it| it.delivery.offered)
+        service.map_or(0, |it| it.scheduled)
     }
 
     fn has_paced_load(&self) -> bool {
@@ -171,17 +174,27 @@ pub(super) struct Scale<'a> {
     pub(super) symptoms: &'a [Symptom],
 }
 
-impl Scale<'_> {
+impl<'a> Scale<'a> {
+    /// For the variations of a run, against the traffic of the run itself.
+    pub(super) const fn of_run(run: &'a ReplayOutcome, lead: &'a ProblemHarm) -> Self {
+        Self {
+            unaided: run,
+            actual: run,
+            lead: Some(lead),
+            symptoms: &[],
+        }
+    }
+
     /// The records that were due from a service and that it did not even offer.
     fn shed_by(self, service: &Service) -> u64 {
         let [unaided, actual] = [self.unaided, self.actual].map(|it| &it.toll);
-        let offered = service.delivery.offered;
+        let offered = service.scheduled;
         let due = match (service.is_paced, actual.has_paced_load()) {
-            (true, _) => unaided.offered_by(&service.name),
+            (true, _) => unaided.scheduled_by(&service.name),
             // Slowing a bulk load down for the sake of other services misses no record.
             (false, true) => offered,
             (false, false) => [unaided, actual]
-                .map(|it| it.offered_by(&service.name))
+                .map(|it| it.scheduled_by(&service.name))
                 .into_iter()
                 .fold(0, u64::max),
         };
@@ -240,8 +253,7 @@ impl Scale<'_> {
             Figure::PeakLag if runs.iter().all(|it| it.toll.seconds_behind == 0.0) => return None,
             Figure::PeakLag => (0.05 * larger).max(RECORDS_MIN),
             Figure::SecondsBehind => (0.05 * larger).max(5.0),
-            // A restart abandons the few records that are in flight.
-            Figure::Abandoned => (0.25 * second).max(0.1 * larger).max(RECORDS_MIN),
+            Figure::Abandoned => (0.1 * larger).max((IN_HAND_MAX + 1) as f64),
             Figure::LackingReplicas => 1.0,
             _ => (0.1 * larger).max(1.0),
         };

@@ -30,7 +30,7 @@ mod waiting;
 use strum::VariantArray;
 
 use crate::compact::SortedMap;
-use crate::insight::observation::message::Message;
+use crate::insight::observation::message::{Beginnings, Message};
 use crate::sim::Simulation;
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::ids::{ProducerIndex, TopicIndex};
@@ -79,8 +79,7 @@ pub struct Warning {
     pub last: SimTime,
     /// Whether it holds now.
     pub standing: Standing,
-    /// The length of the headline in `text`.
-    headline_bytes: usize,
+    beginnings: Beginnings,
     pub(crate) history: History,
 }
 
@@ -97,7 +96,12 @@ impl Warning {
 
     /// The latest text, without its evidence.
     pub(crate) fn headline(&self) -> &str {
-        &self.text[..self.headline_bytes]
+        &self.text[..self.beginnings.headline]
+    }
+
+    /// Its text in a timeline.
+    pub(crate) fn brief(&self) -> &str {
+        &self.text[..self.beginnings.brief]
     }
 }
 
@@ -250,7 +254,7 @@ impl Warnings {
                     Standing::Active => warning.history.extend(now),
                     Standing::Past => warning.history.begin(now, &message.text),
                 }
-                warning.headline_bytes = message.headline_bytes;
+                warning.beginnings = message.beginnings;
                 warning.text = message.text;
                 warning.last = now;
                 warning.standing = Standing::Active;
@@ -266,7 +270,7 @@ impl Warnings {
                     first: now,
                     last: now,
                     standing: Standing::Active,
-                    headline_bytes: message.headline_bytes,
+                    beginnings: message.beginnings,
                     history,
                 });
             }

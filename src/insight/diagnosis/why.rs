@@ -519,16 +519,6 @@ impl Link {
         self
     }
 
-    /// If its text is too long for a timeline, the `headline` stands for it there.
-    fn headed(mut self, headline: &str) -> Self {
-        /// What is sure to fit in two lines of a report.
-        const BRIEF_BYTES_MAX: usize = 100;
-        if self.brief.is_none() && BRIEF_BYTES_MAX < self.text.len() {
-            self.brief = Some(headline.to_owned());
-        }
-        self
-    }
-
     /// Its text in a timeline.
     pub(crate) fn brief(&self) -> &str {
         self.brief.as_ref().unwrap_or(&self.text)

@@ -241,7 +241,7 @@ pub(in crate::insight) fn client_churn(
     } else {
         "; each must connect and fetch metadata before it sends"
     };
-    Some(Observed::now(Message::new(headline).and(detail)))
+    Some(Observed::now(Message::new(headline).because(detail)))
 }
 
 pub(in crate::insight) fn consumers_locked_out(

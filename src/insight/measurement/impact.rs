@@ -70,8 +70,13 @@ impl Periods {
     }
 
     /// Trouble without an acknowledgement since `last_ack` lasts until the one that has come `now`.
-    pub(super) fn note_ack(&mut self, last_ack: SimTime, now: SimTime) {
-        if self.0.last().is_some_and(|it| last_ack < it.to)
+    /// An acknowledgement in the sample of the `last_harm` came before it, if silence followed.
+    pub(super) fn note_ack(&mut self, last_ack: SimTime, last_harm: SimTime, now: SimTime) {
+        let is_before_harm = last_ack == last_harm && RECOVERY < now.since(last_ack);
+        if self
+            .0
+            .last()
+            .is_some_and(|it| last_ack < it.to || is_before_harm)
             && let Some(last) = Arc::make_mut(&mut self.0).last_mut()
         {
             last.to = now;

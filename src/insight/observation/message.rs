@@ -8,16 +8,42 @@ use crate::text::strings::append;
 #[derive(Clone, Debug)]
 pub(crate) struct Message {
     pub(crate) text: String,
-    /// The length of the headline, with which `text` begins.
-    pub(crate) headline_bytes: usize,
+    pub(crate) beginnings: Beginnings,
+}
+
+/// The lengths of a message's shorter forms, with which its text begins.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Beginnings {
+    pub(crate) headline: usize,
+    /// The headline with its reason, if it has one.
+    pub(crate) brief: usize,
 }
 
 impl Message {
     pub(crate) const fn new(headline: String) -> Self {
         Self {
-            headline_bytes: headline.len(),
+            beginnings: Beginnings {
+                headline: headline.len(),
+                brief: headline.len(),
+            },
             text: headline,
         }
+    }
+
+    pub(crate) fn headline(&self) -> &str {
+        &self.text[..self.beginnings.headline]
+    }
+
+    /// Its text in a timeline.
+    pub(crate) fn brief(&self) -> &str {
+        &self.text[..self.beginnings.brief]
+    }
+
+    /// [`Self::and`] for a detail that explains the headline, and is not just evidence.
+    pub(crate) fn because(self, reason: impl Display) -> Self {
+        let mut message = self.and(reason);
+        message.beginnings.brief = message.text.len();
+        message
     }
 
     /// Appends `detail`, which begins with its punctuation.

@@ -36,9 +36,9 @@ impl Source<'_> {
             .worst(Measure::LeastDelivered)
             .filter(|_| is_short);
         let producers = self.insight.curves.producers.iter();
-        let drawn = producers.filter(|&(&it, _)| {
-            worst.is_none_or(|name| name == names::service_of(self.simulation, it))
-        });
+        let accounts = self.insight.accounts(self.simulation);
+        let drawn =
+            producers.filter(|&(&it, _)| worst.is_none_or(|name| name == accounts.service_of(it)));
         let seconds = self.simulation.now().as_seconds();
         row.sparkline = Some(Sparkline::of_traffic(
             drawn.map(|(_, it)| &it.fill),

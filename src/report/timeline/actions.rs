@@ -47,7 +47,7 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
                     size => format!(" ({} given the later actions)", number::count(size)),
                 },
                 Some(Hindsight::Overturned(own)) => {
-                    format!(" (without the later actions: {})", phrase(own, effects))
+                    format!(" (without the later actions: {})", phrase(&own[0], own))
                 }
                 Some(Hindsight::NoNetCost) => " (no notable net cost)".to_owned(),
                 None => String::new(),

@@ -178,6 +178,15 @@ impl Config {
         }
     }
 
+    /// Each clone, and its original.
+    pub(crate) fn clones(&self) -> impl Iterator<Item = (ProducerIndex, ProducerIndex)> {
+        let added = self.first_producers().len() as u16..self.producers.len() as u16;
+        let pairs = added
+            .map(ProducerIndex)
+            .map(|it| (it, self.original_of(it)));
+        pairs.filter(|(clone, original)| clone != original)
+    }
+
     /// Whether a tool started this producer.
     pub(crate) fn is_tool(&self, producer: ProducerIndex) -> bool {
         let config = self.producers.get(producer.index());

@@ -86,7 +86,7 @@ impl Producer {
         };
         Unsent {
             longest_stall: self.earlier.unsent.longest_stall,
-            ..self.earlier.unsent + ended.unsent(now).given_up()
+            ..self.earlier.unsent + ended.unsent(now.min(self.load_end)).given_up()
         }
     }
 

@@ -102,6 +102,18 @@ impl Simulation {
         producers[clone.index()] = twin;
     }
 
+    pub(super) fn turns_of(&self, clone: ProducerIndex, now: SimTime) -> [u64; 2] {
+        let original = self.config.original_of(clone);
+        self.producers[clone.index()].turns(&self.producers[original.index()], now)
+    }
+
+    pub(super) fn count_turns(&mut self, now: SimTime) {
+        for (clone, _) in self.config.clones() {
+            let counted = self.turns_of(clone, now);
+            self.producers[clone.index()].count_turns(counted, now);
+        }
+    }
+
     /// A clone has the code and the load that deploys have given its original.
     fn copy_application(&mut self, original: ProducerIndex, clone: ProducerIndex) {
         let loads = self.config.producers[original.index()].loads.clone();

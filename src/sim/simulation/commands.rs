@@ -35,6 +35,7 @@ impl Simulation {
         until: Option<SimTime>,
     ) -> Option<Arc<Command>> {
         let command = self.resolve_coordinator(Arc::new(command));
+        self.count_turns(at);
         let outcome = self.execute_until(at, &command, until);
         let outcome = outcome.and_then(|()| self.show(at, &command));
         if outcome.is_ok() {

@@ -63,8 +63,19 @@ impl Simulation {
         self.producers[producer.index()].batch_totals()
     }
 
+    /// A clone that takes turns with its original misses nothing, and sends for the original.
     pub(crate) fn records_unsent(&self, producer: ProducerIndex) -> Unsent {
-        self.producers[producer.index()].records_unsent(self.now)
+        let spared = self.config.clones().map(|(clone, original)| {
+            if producer == original {
+                self.turns_of(clone, self.now)[0]
+            } else if producer == clone {
+                self.turns_of(clone, self.now)[1]
+            } else {
+                0
+            }
+        });
+        let unsent = self.producers[producer.index()].records_unsent(self.now);
+        unsent.less(spared.sum())
     }
 
     /// The thread time that `send()` has been blocked for metadata, apart from brief waits and

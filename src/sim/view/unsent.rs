@@ -34,6 +34,19 @@ impl Unsent {
         self.in_start_up + self.in_ordinary_waits
     }
 
+    /// The missed records that a healthy cluster would not cause.
+    pub(crate) const fn stalled(self) -> u64 {
+        self.missed().saturating_sub(self.excusable())
+    }
+
+    /// Without up to this many of the stalled records that it has skipped.
+    pub(crate) fn less(self, records: u64) -> Self {
+        Self {
+            skipped: self.skipped.saturating_sub(records.min(self.stalled())),
+            ..self
+        }
+    }
+
     /// The same records once their process has ended, and will not catch up.
     pub(crate) const fn given_up(self) -> Self {
         Self {

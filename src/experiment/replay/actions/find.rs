@@ -6,16 +6,20 @@ use std::mem::discriminant;
 use super::{Action, Credit};
 use crate::experiment::replay::causes::Conclusion;
 use crate::experiment::replay::problem::TestedProblem;
-use crate::insight::diagnosis::triage::Class;
+use crate::insight::diagnosis::triage::{Class, SymptomPart};
+use crate::insight::diagnosis::warning::Subject as Victim;
+use crate::insight::diagnosis::why::Mechanism;
+use crate::kafka::acl::ResourceType;
 use crate::rehearsal::log::Scheduled;
 use crate::scenario::document::Role;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
-use crate::sim::command::operation::meaning::{Effect, Meaning};
+use crate::sim::command::operation::Verb;
+use crate::sim::command::operation::meaning::{Effect, Meaning, Subject, Target};
 use crate::sim::command::property::Property;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, ProducerFault};
-use crate::sim::config::Peer;
+use crate::sim::config::{Config, Peer};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// Any further actions are measured together with the last of these.
@@ -25,12 +29,18 @@ const NOTICE: SimSpan = SimSpan::from_seconds(2);
 /// The longest time between two restarts of one rollout.
 const ROLLOUT_PAUSE: SimSpan = SimSpan::from_seconds(60);
 
-/// The actions so far, with no credit yet.
-pub(super) fn actions(run: &Session, faults: &[Fault], problems: &[TestedProblem]) -> Vec<Action> {
+/// The actions so far, with no credit yet. A problem would be worse without a `helpful` fault.
+pub(super) fn actions(
+    run: &Session,
+    faults: &[Fault],
+    problems: &[TestedProblem],
+    helpful: &[Fault],
+) -> Vec<Action> {
     let incident = Incident {
         run,
         faults,
         problems,
+        helpful,
     };
     let mut given = run.changes_given();
     given.retain(|it| it.command.at <= run.now() && !run.is_live());
@@ -116,10 +126,32 @@ fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
     (is_alike && (last.at == command.at || is_rollout)) || run.are_typed_together([last, command])
 }
 
+/// How commands name a victim, and the topics that it uses.
+fn names_of(victim: Victim, config: &Config) -> Vec<Subject> {
+    let (host, topics): (_, Vec<_>) = match victim {
+        Victim::Producer(it) => {
+            let loads = config.producers[it.index()].loads.iter();
+            (Some(Peer::Producer(it)), loads.map(|it| it.topic).collect())
+        }
+        Victim::Group(group) => {
+            let members = config.consumers.iter().filter(|it| it.group == group);
+            let topics = members.flat_map(|it| it.topics.iter().copied());
+            (Some(Peer::Group(group)), topics.collect())
+        }
+        Victim::Topic(it) => (None, vec![it]),
+        Victim::Broker(_) | Victim::Run => (None, Vec::new()),
+    };
+    let named = Meaning::read(Verb::AlterConfigs)
+        .on(host)
+        .topics(&topics, config);
+    named.subjects().to_vec()
+}
+
 struct Incident<'a> {
     run: &'a Session,
     faults: &'a [Fault],
     problems: &'a [TestedProblem],
+    helpful: &'a [Fault],
 }
 
 impl Incident<'_> {
@@ -187,7 +219,42 @@ impl Incident<'_> {
         };
         let mut causes = self.problems.iter().flat_map(|it| &it.faults);
         let is_early = rank > 0 && causes.any(|it| it.at < at && it.is_in_force(at));
-        !is_early && !self.harm_periods().any(|(from, to)| from < at && at <= to)
+        let is_in_harm = self.harm_periods().any(|(from, to)| from < at && at <= to);
+        !(is_early || is_in_harm) || self.is_elsewhere(command, rank)
+    }
+
+    /// Whether the cause of the problem with this `rank` has nothing to do with the others: it
+    /// helps with none, sheds no load, and names only clients and topics that are not theirs.
+    fn is_elsewhere(&self, command: &Scheduled, rank: usize) -> bool {
+        let config = self.run.simulation().config();
+        let own = self.fault_of(command);
+        let is_begun = |it: &&SymptomPart| it.first < command.at;
+        let mut involved = Vec::new();
+        for tested in self.problems {
+            let parts = tested.problem.harms.iter().flat_map(|it| &it.parts);
+            let victims = parts.filter(is_begun).flat_map(|it| &it.victims);
+            involved.extend(victims.flat_map(|&it| names_of(it, config)));
+            let earlier = tested.faults.iter().filter(|it| it.at < command.at);
+            let meanings = earlier.flat_map(|it| it.commands[0].operation.meanings(config));
+            involved.extend(meanings.flat_map(|it| it.subjects().to_vec()));
+        }
+
+        let is_apart = |it: &Subject| match it {
+            Subject::Target(Target::Host(Peer::Producer(_) | Peer::Group(_)))
+            | Subject::Resource(ResourceType::Topic, _) => !involved.contains(it),
+            _ => false,
+        };
+        let meanings = command.operation.meanings(config);
+        let mut subjects = meanings.iter().flat_map(Meaning::subjects).peekable();
+        let sheds_load = self.problems[rank]
+            .lead()
+            .main()
+            .cause
+            .has(Mechanism::Stopped);
+        !sheds_load
+            && own.is_some_and(|it| !self.helpful.contains(it))
+            && subjects.peek().is_some()
+            && subjects.all(is_apart)
     }
 
     /// Whether it is like a cause that has ended, as the next stop of planned maintenance is.

@@ -1,5 +1,6 @@
 //! The before-and-after table of a trial: its aim, every harm that either run has, and its price.
 
+use super::verdict::EFFECT;
 use crate::experiment::effects::{MeasuredChange, Role, measures_of, of_symptom};
 use crate::experiment::replay::outcome::ReplayOutcome;
 use crate::insight::comparison::Measure;
@@ -33,7 +34,7 @@ pub(super) fn of(
             .amounts;
         Some(after? / before?)
     };
-    if ratio(Measure::Late) > Some(1.0) && ratio(Measure::Latency).is_some_and(|it| it <= 0.5) {
+    if ratio(Measure::Late) > Some(1.0) && ratio(Measure::Latency).is_some_and(|it| it <= EFFECT) {
         measures.push(Measure::Latency);
     }
 

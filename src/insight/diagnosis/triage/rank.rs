@@ -6,10 +6,8 @@ use super::{Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::why::Mechanism;
+use crate::insight::measurement::accounts::thresholds::IN_HAND_MAX;
 use crate::sim::command::Command;
-
-/// Any process can have this many records in hand when it ends.
-const IN_HAND_MAX: u64 = 5;
 
 /// Greater is worse. The fields decide in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

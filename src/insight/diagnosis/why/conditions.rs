@@ -45,7 +45,7 @@ impl<'a> Context<'a> {
         let (link, seen) = match condition.observe(subject, self.simulation) {
             Some(Observed { at, message, seen }) => {
                 let link = Link::new(at, message.text.clone());
-                (link.headed(&message.text[..message.headline_bytes]), seen)
+                (link.briefly(message.brief().to_owned()), seen)
             }
             None => (Link::now(definition.summary.to_owned()), None),
         };

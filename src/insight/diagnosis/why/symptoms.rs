@@ -65,7 +65,7 @@ impl<'a> Context<'a> {
         // Every broker denies the same.
         let brief = match first.detail {
             Detail::AuthorizationFailed(_) => first.detail.to_string(),
-            _ => message.text[..message.headline_bytes].to_owned(),
+            _ => message.headline().to_owned(),
         };
         let link = Link::now(message.text).briefly(brief);
         Some(cause.after(Mechanism::of_producer(kind, producer), link))

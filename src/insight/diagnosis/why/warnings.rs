@@ -158,9 +158,9 @@ impl<'a> Context<'a> {
             _ => None,
         };
         let link = Link {
-            brief,
+            brief: brief.or_else(|| warning.map(|it| it.brief().to_owned())),
             ..Link::now(text)
         };
-        (link.headed(warning.map_or("", Warning::headline)), cause)
+        (link, cause)
     }
 }

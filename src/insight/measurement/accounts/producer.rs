@@ -197,11 +197,19 @@ impl<'a> Accounts<'a> {
         sum
     }
 
+    /// A transactional clone belongs to the service of its original, whose load it takes over.
+    pub(crate) fn service_of(self, producer: ProducerIndex) -> &'a str {
+        let config = self.simulation.config();
+        let id = names::transactional_id(config, producer);
+        let owner = id.map_or(producer, |_| config.original_of(producer));
+        names::service_of(self.simulation, owner)
+    }
+
     /// The first instance and the sums of each simulated service, by its name.
     pub(crate) fn services(self) -> SortedMap<&'a str, (ProducerIndex, ProducerAccount)> {
         let mut services = SortedMap::new();
         for producer in simulated(self.simulation) {
-            let name = names::service_of(self.simulation, producer);
+            let name = self.service_of(producer);
             let empty = || (producer, ProducerAccount::default());
             services.entry(name).or_insert_with(empty).1 += self.producer(producer);
         }

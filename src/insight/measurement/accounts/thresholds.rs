@@ -21,6 +21,9 @@ const SECONDS_MAX: f64 = 5.0;
 const SHARE_MIN: f64 = 0.01;
 const RECORDS_MIN: u64 = 10;
 
+/// Any process can have this many records in hand when it ends.
+pub(crate) const IN_HAND_MAX: u64 = 5;
+
 /// The fill from which a buffer has a cost.
 pub(crate) const FILL_COST: f64 = 0.5;
 /// Consumers that are this many seconds behind have a cost, or a problem.

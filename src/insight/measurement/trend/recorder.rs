@@ -7,7 +7,7 @@ use crate::compact::SortedMap;
 use crate::insight::measurement::accounts::thresholds::STALL;
 use crate::insight::measurement::accounts::{GroupAccount, PartitionAccount, READING_INTERVAL};
 use crate::insight::measurement::curve::Curve;
-use crate::insight::measurement::impact::{Periods, RECOVERY};
+use crate::insight::measurement::impact::Periods;
 use crate::insight::observation::ledger::Ledger;
 use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
 use crate::insight::observation::names;
@@ -216,8 +216,7 @@ impl Curves {
             curves.backlog.push(backlog as f32, sent + unsent.total());
 
             let tally = account.tally;
-            let stalled = unsent.missed().saturating_sub(unsent.excusable());
-            let missed = tally.failed() + tally.refused + tally.abandoned() + stalled;
+            let missed = tally.failed() + tally.refused + tally.abandoned() + unsent.stalled();
             let harmed = missed + tally.duplicated;
             if curves.harmed < harmed {
                 curves.harmed = harmed;
@@ -238,13 +237,9 @@ impl Curves {
             let view = &views.producers[producer.index()];
             let curves = self.of_producer(producer, simulation);
             if curves.fill.total < view.totals.records_acked {
-                // An acknowledgement in the sample of a harm came before it, if silence followed.
-                let is_earlier = curves.last_ack == curves.harmed_at
-                    && RECOVERY < simulation.now().since(curves.last_ack);
-                let last_ack = Some(curves.last_ack).filter(|_| !is_earlier);
                 curves
                     .trouble
-                    .note_ack(last_ack.unwrap_or_default(), simulation.now());
+                    .note_ack(curves.last_ack, curves.harmed_at, simulation.now());
                 curves.last_ack = simulation.now();
             }
             curves.peak.raise_to(view);

@@ -102,11 +102,11 @@ impl Symptom {
                 "broker {broker} closed an idle connection of {client} ({detail})"
             )),
             Detail::ConnectFailed(Address::Bootstrap, _) => {
-                Message::new(format!("{client} cannot connect")).and(format!(": {detail}"))
+                Message::new(format!("{client} cannot connect")).because(format!(": {detail}"))
             }
             Detail::ConnectFailed(..) | Detail::ProtocolMismatch(_) => {
                 Message::new(format!("{client} cannot connect to broker {broker}"))
-                    .and(format!(": {detail}"))
+                    .because(format!(": {detail}"))
             }
             Detail::AuthenticationFailed { .. } => {
                 Message::new(format!("{client} cannot authenticate with broker {broker}"))

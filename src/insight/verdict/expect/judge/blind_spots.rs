@@ -159,7 +159,9 @@ impl Run<'_> {
         let simulation = self.simulation;
         let is_stalled =
             |&it: &ProducerIndex| is_selected(it) && self.accounts.has_notable_unsent(it);
-        let name = names::service_of(simulation, simulated(simulation).find(is_stalled)?);
+        let name = self
+            .accounts
+            .service_of(simulated(simulation).find(is_stalled)?);
         let (_, account) = *self.accounts.services().get(name)?;
         let delivery = account.delivery();
         Some(Doubt {

@@ -80,7 +80,7 @@ fn unpromised(
             return Vec::new();
         }
         // Only a transaction commits a source's offsets together with their records.
-        let has_source = config.sources.iter().any(|it| it.producer == producer);
+        let has_source = config.has_source(producer);
         return match client.transactional_id() {
             None if has_source => vec![RecordOutcome::Abandoned, RecordOutcome::Repeat],
             _ if has_source => vec![RecordOutcome::Abandoned],
