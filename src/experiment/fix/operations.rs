@@ -15,7 +15,9 @@ use crate::secrets::masked;
 use crate::session::Session;
 use crate::session::faults::{Fault, ended_at};
 use crate::sim::command::operation::Operation;
+use crate::sim::command::operation::meaning::{self, Meaning};
 use crate::sim::command::{BrokerFault, Command, Placement, Reassign};
+use crate::sim::config::Peer;
 use crate::sim::config::host::ClientIndex;
 use crate::sim::fact::symptom::{Detail, SymptomKind};
 use crate::sim::time::{SimSpan, SimTime};
@@ -96,11 +98,25 @@ impl Fix {
         self.ended_at = ended_at(&self.omitted, run.now()).map(|it| run.clock().at(it));
     }
 
-    /// `scenario` is that of the run, with the changes of this fix.
+    /// `scenario` is that of the run, with the changes of this fix. No command can name a clone
+    /// that is left out.
     pub(super) fn omit_from(&mut self, scenario: &Scenario, run: &Session) {
+        let steps = self.omitted.iter().flat_map(Fault::steps);
+        let clones = steps.filter_map(|it| match *it {
+            Command::CloneProducer { clone, .. } => {
+                Some(meaning::Target::Host(Peer::Producer(clone)))
+            }
+            _ => None,
+        });
+        let clones: Vec<_> = clones.map(meaning::Subject::Target).collect();
+        let is_left_out = |entry: &Entry<'_>| {
+            let meanings = entry.operation.meanings(&scenario.config);
+            let mut subjects = meanings.iter().flat_map(Meaning::subjects);
+            self.omitted.iter().any(|it| entry.is_in(it)) || subjects.any(|it| clones.contains(it))
+        };
         let kept = entries_of(scenario, run)
             .into_iter()
-            .filter(|it| !self.omitted.iter().any(|fault| it.is_in(fault)));
+            .filter(|it| !is_left_out(it));
         let kept: Vec<_> = kept.map(|it| entry(it.at, &masked(&it.line))).collect();
         self.omission = Some(format!("timeline=[{}]", kept.join(",")));
     }

@@ -189,13 +189,24 @@ impl Response {
             .any(|it| (it.command.at..=it.command.at + REBALANCE).contains(&lead.main().first))
     }
 
+    /// Whether a problem is only that of an action whose records were doomed anyway.
+    pub(super) fn costs_nothing_in(&self, problem: &TestedProblem) -> bool {
+        let mut free = self
+            .actions
+            .iter()
+            .filter(|it| it.hindsight == Some(Hindsight::NoNetCost));
+        matches!(&problem.faults[..], [only] if free.any(|it| it.has(&only.commands[0])))
+            && problem.lead().symptom.measure() == Figure::Abandoned.measure()
+    }
+
     pub(crate) fn has(&self, command: &Scheduled) -> bool {
         self.actions.iter().any(|it| it.has(command))
     }
 }
 
 /// Damage can show only after a later action, as when a consumer starts at an offset that was
-/// reset. It goes to the action at which the problem's chain of causes ends.
+/// reset. It goes to the action at which the problem's chain of causes ends, and not to an earlier
+/// one that has only made that possible.
 fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
     let is_cause = |it: &Action| {
         problem
@@ -214,6 +225,15 @@ fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
             && measure.is_some()
             && it.figure.measure() == measure
     };
+    for earlier in &mut actions[..index] {
+        if let (Credit::Effects(effects), Some(Hindsight::Overturned(alone))) =
+            (&mut earlier.credit, &mut earlier.hindsight)
+            && !alone.iter_mut().any(is_own)
+            && !effects.iter_mut().all(is_own)
+        {
+            effects.retain_mut(|it| !is_own(it));
+        }
+    }
     let mut credits = actions[index..]
         .iter_mut()
         .filter_map(|it| match &mut it.credit {

@@ -191,6 +191,10 @@ impl Findings {
         if !replayer.keeps_commands {
             findings.response = replayer.measure_actions(&findings.problems);
             findings.drop_rebalances();
+            let response = &findings.response;
+            findings
+                .problems
+                .stable_sort_by_key(|it| response.costs_nothing_in(it));
             replayer.try_responses(&mut findings.problems, &findings.response);
         }
         let outlook = Outlook::of(run, &summary.triage, &findings.problems);

@@ -8,6 +8,7 @@ use super::toll::{Figure, Scale};
 use super::{ESSENTIAL_EVENTS, Replayer};
 use crate::experiment::fix::Fix;
 use crate::experiment::fix::responses::{self, Moment};
+use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm};
 use crate::remedy::Approach;
 use crate::session::faults::Fault;
@@ -36,7 +37,6 @@ impl Replayer<'_> {
         let lead = tested.lead();
         let actual = self.original();
         let scale = Scale::of_run(&actual, lead);
-        let prices = |trial: &Trial| trial.table.iter().filter(|it| it.is_worse).count();
         let best = tested.trials.first().filter(|_| self.can_respond(lead))?;
         let is_helpful = best.verdict == FixVerdict::Helps;
         let least = if is_helpful {
@@ -61,11 +61,22 @@ impl Replayer<'_> {
                 fixes.extend(responses::sparing(self.run, fix, &felt));
             }
         }
-        let trial = self.least_harmful(&tested.problem, fixes, scale)?;
+        let mut trial = self.least_harmful(&tested.problem, fixes, scale)?;
+        // The changes must add something to leaving the actions out.
+        let alone = Vec::from_iter(responses::without(self.run, harmful));
+        if let Some(alone) = self.least_harmful(&tested.problem, alone, scale)
+            && LEAD * self.harm(&alone, scale) <= self.harm(&trial, scale)
+        {
+            trial = alone;
+        }
         let harm = self.harm(&trial, scale);
-        let is_better = harm < LEAD * least && prices(&trial) <= prices(best);
+        let leaves_less = (trial.score.left as f64) < LEAD * best.score.left as f64;
+        let is_better = leaves_less && harm < LEAD * least && prices(&trial) <= prices(best);
         let is_cheaper = LEAD * harm <= least && prices(&trial) < prices(best);
-        (is_better || is_cheaper || !is_helpful).then(|| tested.trials.insert(0, trial))
+        (is_better || is_cheaper || !is_helpful).then(|| {
+            tested.trials.retain(|it| it.fix != trial.fix);
+            tested.trials.insert(0, trial);
+        })
     }
 
     fn can_respond(&self, lead: &ProblemHarm) -> bool {
@@ -146,6 +157,14 @@ impl Replayer<'_> {
         faults.retain(|fault| actions.clone().any(|it| it.has(&fault.commands[0])));
         faults
     }
+}
+
+/// The number of figures in which a trial is worse for records or their readers.
+fn prices(trial: &Trial) -> usize {
+    let worse = trial.table.iter().filter(|it| it.is_worse);
+    let is_felt =
+        |it: &Measure| it.is_harm() || matches!(it, Measure::ReadersBlocked | Measure::PeakLag);
+    worse.filter_map(|it| it.measure).filter(is_felt).count()
 }
 
 /// The commands of the action that saved most, after those that it needed.

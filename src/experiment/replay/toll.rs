@@ -48,6 +48,7 @@ pub(crate) enum Figure {
     Duplicated,
     Reordered,
     SkippedOffsets,
+    SplitKeys,
     /// The amount of a problem that no other figure measures.
     Problem(Symptom),
     LackingReplicas,
@@ -64,6 +65,7 @@ impl Figure {
             Self::Duplicated => Measure::Duplicated,
             Self::Reordered => Measure::Reordered,
             Self::SkippedOffsets => Measure::OffsetsSkipped,
+            Self::SplitKeys => Measure::SplitKeys,
             _ => return None,
         })
     }
@@ -77,6 +79,7 @@ impl Figure {
                 | Self::Duplicated
                 | Self::Reordered
                 | Self::SkippedOffsets
+                | Self::SplitKeys
                 | Self::Problem(_)
         )
     }
@@ -105,7 +108,7 @@ impl Effect {
     }
 
     /// Whether clients notice it.
-    pub(super) fn is_felt(&self) -> bool {
+    pub(crate) fn is_felt(&self) -> bool {
         self.figure != Figure::LackingReplicas
     }
 
@@ -297,6 +300,7 @@ impl<'a> Scale<'a> {
             F::Duplicated,
             F::Reordered,
             F::SkippedOffsets,
+            F::SplitKeys,
         ]);
         let own = self.lead.map(|it| it.symptom);
         let unmeasured = self.symptoms.iter().copied().filter(|&it| {

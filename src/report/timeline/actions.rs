@@ -95,6 +95,8 @@ fn phrase(effect: &Effect, all: &[Effect]) -> String {
             format!("kept {} from being skipped", count(size, "offset"))
         }
         (Figure::SkippedOffsets, false) => format!("skipped {}", count(size, "offset")),
+        (Figure::SplitKeys, true) => format!("kept {} on one partition", count(size, "key")),
+        (Figure::SplitKeys, false) => format!("split {}", count(size, "key")),
         (Figure::LackingReplicas, true) if effect.after == 0.0 => {
             "restored the replicas".to_owned()
         }

@@ -114,11 +114,20 @@ impl Victims<'_> {
 
         let mut rows: Vec<Row> = Vec::new();
         for (period, subjects) in periods {
-            if rows
+            // Records that are harmed without a new command show that it was not over.
+            let is_calm = |it: &Row| {
+                !others
+                    .iter()
+                    .any(|own| (it.at..=period.to).contains(&own.at))
+            };
+            let is_brief = period.to.since(period.from) < RELAPSE_MIN;
+            if is_brief && self.were_harmed_since(period.from) && rows.last().is_some_and(is_calm) {
+                rows.pop();
+            } else if rows
                 .last()
                 .is_some_and(|it| !has_step(it.at, period.from + PRECISION))
             {
-                if period.to.since(period.from) < RELAPSE_MIN && PRECISION <= now.since(period.to) {
+                if is_brief && PRECISION <= now.since(period.to) {
                     continue;
                 }
                 let text = self.subject(&subjects, ["is", "are"]) + " affected again";
@@ -126,6 +135,17 @@ impl Victims<'_> {
             }
             let ends = self.ends(period, &subjects).into_iter();
             rows.extend(ends.filter_map(|(to, subjects)| self.ending(problems, to, &subjects)));
+        }
+
+        // A pause in the trouble is no recovery before the action that ends it.
+        for row in rows.iter_mut().filter(|it| it.kind == Kind::Recovery) {
+            let mut gains = others.iter().filter(|it| {
+                it.effects
+                    .first()
+                    .is_some_and(|it| it.is_gain() && it.is_felt())
+            });
+            let soon = gains.find(|it| (row.at..=row.at + RECOVERY).contains(&it.at));
+            row.at = soon.map_or(row.at, |it| it.at);
         }
 
         // Without its relapse, a recovery would mislead.
@@ -197,6 +217,12 @@ impl Victims<'_> {
         let is_detail = reason.is_none();
         let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
         has_recovered.then(|| Row::new(at, Kind::Recovery, &text).detail_if(is_detail))
+    }
+
+    fn were_harmed_since(&self, at: SimTime) -> bool {
+        let mut curves = self.run.insight().curves.producers.iter();
+        curves
+            .any(|(&it, own)| at <= own.harmed_at && self.subjects.contains(&Subject::Producer(it)))
     }
 
     /// A producer whose load has ended has no trouble, and has not recovered either.

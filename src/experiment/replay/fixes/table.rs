@@ -7,6 +7,7 @@ use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::measurement::hazard::Hazard;
+use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::text::number;
@@ -20,7 +21,13 @@ pub(super) fn of(
     let with_role =
         |is_wanted: fn(Role) -> bool| effects.iter().filter(move |it| is_wanted(it.role)).cloned();
     let mut rows: Vec<_> = with_role(|it| it <= Role::Harm).collect();
-    let prices: Vec<_> = with_role(|it| it == Role::Price).collect();
+    let mut prices: Vec<_> = with_role(|it| it == Role::Price).collect();
+    // No record is due from a clone that a fix does without.
+    let config = run.simulation().config();
+    for (clone, _) in config.clones() {
+        let name = Some(names::producer(config, clone));
+        prices.retain(|it| it.measure != Some(Measure::Acked) || it.subject.as_deref() != name);
+    }
 
     let [before, after] = runs.map(harms);
     let mut measures = of_missed([&before, &after], &rows, effects);

@@ -5,9 +5,13 @@ use std::cmp::Reverse;
 use super::{Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::compact::Sort;
 use crate::insight::comparison::Measure;
+use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::diagnosis::why::Mechanism;
-use crate::insight::measurement::accounts::thresholds::IN_HAND_MAX;
+use crate::insight::measurement::accounts::thresholds::{IN_HAND_MAX, STALL};
 use crate::sim::command::Command;
+
+/// Failed or duplicated records rank with a shortfall of this many times as many records.
+const DWARFS: u64 = 100;
 
 /// Greater is worse. The fields decide in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -61,6 +65,14 @@ impl Severity {
             records: if level == Level::None { 0 } else { records },
         }
     }
+
+    /// Its rank in a run whose largest shortfall has this many records.
+    fn beside(mut self, shortfall: u64) -> Self {
+        if self.level == Level::Failure && (1..=shortfall / DWARFS).contains(&self.records) {
+            self.level = Level::Shortfall;
+        }
+        self
+    }
 }
 
 impl ProblemHarm {
@@ -106,18 +118,31 @@ impl ProblemHarm {
 /// Puts the worst first, among the problems and among the harms of each.
 pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
     for problem in &mut *problems {
+        // A rebalance does not describe a lag that was growing before it.
+        let mut harms = problem.harms.iter();
+        let lag = harms.find(|it| it.symptom == Symptom::Warning(WarningKind::LagGrows));
+        let lag = lag.map(|it| it.main().first + STALL);
         problem.harms.stable_sort_by_key(|it| {
+            let follows_lag = it.symptom == Symptom::Warning(WarningKind::RebalanceStalls)
+                && lag.is_some_and(|lag| lag < it.main().first);
             Reverse((
                 it.level() == Level::Loss,
                 it.main().fails_expectation(),
                 it.level(),
+                !follows_lag,
             ))
         });
     }
 
+    let harms = problems.iter().flat_map(|it| &it.harms);
+    let shortfalls = harms
+        .map(|it| it.severity(amounts))
+        .filter(|it| it.level == Level::Shortfall);
+    let shortfall = shortfalls.map(|it| it.records).max().unwrap_or(0);
+    let severity = |harm: &ProblemHarm| harm.severity(amounts).beside(shortfall);
     problems.stable_sort_by_cached_key(|problem| {
-        let worst = problem.harms.iter().map(|it| it.severity(amounts)).max();
-        Reverse((worst, problem.lead().severity(amounts)))
+        let worst = problem.harms.iter().map(severity).max();
+        Reverse((worst, severity(problem.lead())))
     });
 }
 
@@ -125,7 +150,6 @@ pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
 mod tests {
     use super::*;
     use crate::insight::diagnosis::triage::size::Size;
-    use crate::insight::diagnosis::warning::WarningKind;
     use crate::insight::diagnosis::why::{Explanation, Link};
 
     const LOST: Symptom = Symptom::Records(Measure::Lost);
@@ -145,6 +169,15 @@ mod tests {
             size: Size::FailsExpectation,
             ..part(root)
         }
+    }
+
+    #[test]
+    fn a_hundred_times_as_many_unsent_records_outrank_failed_ones_but_never_lost_ones() {
+        let any = part(Mechanism::Failover);
+        let unsent = Severity::of(Symptom::Unsent, &any, 1_000);
+        let is_worse =
+            |symptom, records| unsent < Severity::of(symptom, &any, records).beside(1_000);
+        assert!(is_worse(FAILED, 11) && !is_worse(FAILED, 10) && is_worse(LOST, 1));
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use super::group_evidence::GroupEvidence;
 use super::{Checked, Checkup, records_per_second};
 use crate::compact::SortedMap;
+use crate::insight::measurement::accounts::thresholds::WAIT_PROBLEM;
 use crate::insight::measurement::accounts::{GroupAccount, READING_INTERVAL};
 use crate::insight::measurement::condition::Observed;
 use crate::insight::observation::events::message::count;
@@ -78,9 +79,12 @@ fn total_grows(group: GroupIndex, checkup: &Checkup<'_>) -> Option<Checked> {
         // A position became known, or was reset, within the window.
         return Some(Checked::Unsure);
     }
-    let enough = (arrived * GROWS_SHARE_PERCENT / 100).max(GROWS_RECORDS.min(arrived / 2));
+    let share = arrived * GROWS_SHARE_PERCENT / 100;
+    let enough = share.max(GROWS_RECORDS.min(arrived / 2));
     let is_steady = enough <= grown && evidence.grew_every_second(GROWS_SECONDS);
-    if grown == 0 || !(is_steady || evidence.trends_up(enough.max(GROWS_RECORDS / 10))) {
+    let is_far_behind = WAIT_PROBLEM <= account.seconds_behind(checkup.config());
+    let step = if is_far_behind { share } else { enough };
+    if grown == 0 || !(is_steady || evidence.trends_up(step.max(GROWS_RECORDS / 10))) {
         return None;
     }
     let rate = |records: u64| records_per_second(records as f64 / GROWS_SECONDS as f64);

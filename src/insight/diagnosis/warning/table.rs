@@ -200,8 +200,8 @@ warnings! {
         summary: "consumer groups have growing lag",
         trigger: "Lag grew every second for 10 s, by at least 5% of the records produced and by \
             1,000 records (or half of those produced, if fewer). Or its minimum rose that much \
-            in two such periods in a row. Or the group has not read a partition that has records \
-            for over 10 s.",
+            in two such periods in a row; the 5% is enough if the group is 20 s behind. Or the \
+            group has not read a partition that has records for over 10 s.",
         remedies: [MoreConsumers, FasterConsumers],
         total: OfPeriod,
     }

@@ -38,10 +38,10 @@ pub(crate) struct ProducerCurves {
     pub(crate) last_ack: SimTime,
     /// When its records were late, failed or went unsent.
     pub(crate) trouble: Periods,
-    /// The most records that a reading has found to be failed, unsent or duplicated.
+    /// The most records that a reading has found to be failed, unsent, duplicated or reordered.
     harmed: u64,
     /// When that last rose.
-    harmed_at: SimTime,
+    pub(crate) harmed_at: SimTime,
     /// The records that were skipped before the last command, which are no backlog.
     skipped_before: u64,
     /// The index of its service in [`Curves::latencies`].
@@ -217,7 +217,7 @@ impl Curves {
 
             let tally = account.tally;
             let missed = tally.failed() + tally.refused + tally.abandoned() + unsent.stalled();
-            let harmed = missed + tally.duplicated;
+            let harmed = missed + tally.duplicated + tally.reordered;
             if curves.harmed < harmed {
                 curves.harmed = harmed;
                 curves.harmed_at = simulation.now();

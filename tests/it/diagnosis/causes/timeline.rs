@@ -419,6 +419,29 @@ fn a_saved_session_keeps_its_notes() {
     assert_eq!(saved, timeline("noted-night.toml"));
 }
 
+#[test]
+fn the_load_of_a_clone_is_due_once_with_a_shared_id_and_ends_with_its_process() {
+    let sandbox = Sandbox::of("answers");
+    // The records that were sent or due, in seconds of one load of 80 records/s.
+    let seconds = |options: &str| {
+        let report = report(
+            &sandbox,
+            &format!("second-copy.toml --replay-budget 0 {options}"),
+        );
+        let totals = ["records_sent", "records_unsent"].map(|it| number(&report["totals"][it]));
+        totals.iter().sum::<f64>() / 80.0
+    };
+    // The run lasts 240 s, and the clone lives from 30 s to 165 s. Each instance has its own
+    // start-ups and commits.
+    let shared = seconds("");
+    assert!((240.0 - shared).abs() < 10.0, "{shared}");
+    for (at, both) in [(30, 135.0), (100, 65.0)] {
+        let deploy = "do=\"deploy settle-clone transactional.id=own\"";
+        let apart = seconds(&format!("--set 'timeline.5={{at=\"{at}s\",{deploy}}}'"));
+        assert!((240.0 + both - apart).abs() < 10.0, "{apart} from {at} s");
+    }
+}
+
 mod slow {
     use super::*;
 
