@@ -26,7 +26,7 @@ impl Replayer<'_> {
         for tested in problems.iter_mut().take(self.fixed_problems) {
             self.respond_to(tested, response, fix.take());
         }
-        if let Some(worst) = problems.iter_mut().take(self.fixed_problems).next() {
+        if let Some(worst) = problems.first_mut().filter(|_| self.fixed_problems > 0) {
             self.spare_actions(worst, response);
         }
     }
@@ -49,13 +49,14 @@ impl Replayer<'_> {
         }
 
         let harmful = self.harmful(response);
-        let felt = self.faults_of(response.actions.iter().filter(|it| it.affects_clients()));
+        let felt = self.faults_of(response, Action::affects_clients);
         let mut fixes = Vec::new();
-        let changes = tested.trials.iter().map(|it| &it.fix);
-        for fix in changes
-            .filter(|it| it.omitted.is_empty() && !it.is_last_resort())
-            .take(2)
-        {
+        let candidates = tested.trials.iter().filter(|it| {
+            it.verdict != FixVerdict::Inconclusive
+                && it.fix.omitted.is_empty()
+                && !it.fix.is_last_resort()
+        });
+        for Trial { fix, .. } in candidates.take(2) {
             fixes.extend(responses::sparing(self.run, fix, &harmful));
             if fix.approach() != Approach::Response && felt != harmful {
                 fixes.extend(responses::sparing(self.run, fix, &felt));
@@ -63,11 +64,12 @@ impl Replayer<'_> {
         }
         let mut trial = self.least_harmful(&tested.problem, fixes, scale)?;
         // The changes must add something to leaving the actions out.
-        let alone = Vec::from_iter(responses::without(self.run, harmful));
-        if let Some(alone) = self.least_harmful(&tested.problem, alone, scale)
-            && LEAD * self.harm(&alone, scale) <= self.harm(&trial, scale)
-        {
-            trial = alone;
+        let mut bare = self.variation(&trial.fix);
+        bare.overrides.clear();
+        let bare = self.replay(&bare).ok()?;
+        if LEAD * scale.harm(&bare) <= self.harm(&trial, scale) {
+            let alone = Vec::from_iter(responses::without(self.run, harmful));
+            trial = self.least_harmful(&tested.problem, alone, scale)?;
         }
         let harm = self.harm(&trial, scale);
         let leaves_less = (trial.score.left as f64) < LEAD * best.score.left as f64;
@@ -149,10 +151,11 @@ impl Replayer<'_> {
     /// The commands of the actions that have made the incident worse.
     fn harmful(&self, response: &Response) -> Vec<Fault> {
         let figure = response.total.map_or(Figure::Missed, |it| it.figure);
-        self.faults_of(response.actions.iter().filter(|it| it.costs(figure)))
+        self.faults_of(response, |it| it.costs(figure))
     }
 
-    fn faults_of<'a>(&self, actions: impl Iterator<Item = &'a Action> + Clone) -> Vec<Fault> {
+    fn faults_of(&self, response: &Response, is_wanted: impl Fn(&Action) -> bool) -> Vec<Fault> {
+        let actions = response.actions.iter().filter(|it| is_wanted(it));
         let mut faults = self.faults.clone();
         faults.retain(|fault| actions.clone().any(|it| it.has(&fault.commands[0])));
         faults

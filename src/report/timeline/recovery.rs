@@ -114,7 +114,7 @@ impl Victims<'_> {
 
         let mut rows: Vec<Row> = Vec::new();
         for (period, subjects) in periods {
-            // Records that are harmed without a new command show that it was not over.
+            // Records that are harmed with no row in between show that it was not over.
             let is_calm = |it: &Row| {
                 !others
                     .iter()

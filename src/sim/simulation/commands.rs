@@ -35,7 +35,6 @@ impl Simulation {
         until: Option<SimTime>,
     ) -> Option<Arc<Command>> {
         let command = self.resolve_coordinator(Arc::new(command));
-        self.count_turns(at);
         let outcome = self.execute_until(at, &command, until);
         let outcome = outcome.and_then(|()| self.show(at, &command));
         if outcome.is_ok() {
@@ -121,6 +120,7 @@ impl Simulation {
         command: &Command,
         until: Option<SimTime>,
     ) -> Result<(), Cow<'static, str>> {
+        self.count_turns(at);
         if matches!(
             command,
             Command::SetBroker { .. }

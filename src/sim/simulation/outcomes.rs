@@ -65,17 +65,15 @@ impl Simulation {
 
     /// A clone that takes turns with its original misses nothing, and sends for the original.
     pub(crate) fn records_unsent(&self, producer: ProducerIndex) -> Unsent {
-        let spared = self.config.clones().map(|(clone, original)| {
-            if producer == original {
-                self.turns_of(clone, self.now)[0]
-            } else if producer == clone {
-                self.turns_of(clone, self.now)[1]
-            } else {
-                0
+        let mut spared = 0;
+        for (clone, original) in self.config.clones() {
+            if producer == original || producer == clone {
+                let [handled, missed] = self.turns_of(clone, self.now);
+                spared += if producer == clone { missed } else { handled };
             }
-        });
+        }
         let unsent = self.producers[producer.index()].records_unsent(self.now);
-        unsent.less(spared.sum())
+        unsent.less(spared)
     }
 
     /// The thread time that `send()` has been blocked for metadata, apart from brief waits and
