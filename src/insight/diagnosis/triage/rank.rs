@@ -10,7 +10,7 @@ use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::measurement::accounts::thresholds::{IN_HAND_MAX, STALL};
 use crate::sim::command::Command;
 
-/// Failed or duplicated records rank with a shortfall of this many times as many records.
+/// Records that a client has failed or duplicated rank with a shortfall of this many times as many.
 const DWARFS: u64 = 100;
 
 /// Greater is worse. The fields decide in their order.
@@ -139,7 +139,10 @@ pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
         .map(|it| it.severity(amounts))
         .filter(|it| it.level == Level::Shortfall);
     let shortfall = shortfalls.map(|it| it.records).max().unwrap_or(0);
-    let severity = |harm: &ProblemHarm| harm.severity(amounts).beside(shortfall);
+    let severity = |harm: &ProblemHarm| match harm.symptom {
+        Symptom::Records(_) => harm.severity(amounts).beside(shortfall),
+        _ => harm.severity(amounts),
+    };
     problems.stable_sort_by_cached_key(|problem| {
         let worst = problem.harms.iter().map(severity).max();
         Reverse((worst, severity(problem.lead())))

@@ -160,6 +160,8 @@ impl Incident {
                     "refusals",
                     "records_unsent",
                     "records_late",
+                    "records_duplicated",
+                    "records_reordered",
                 ];
                 harms.map(|it| report["totals"][it].clone())
             };
