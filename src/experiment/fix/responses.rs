@@ -134,6 +134,8 @@ pub(crate) fn sparing(run: &Session, fix: &Fix, actions: &[Fault]) -> Option<Fix
     let mut fix = Fix {
         omitted: actions.to_vec(),
         spared: Some(format!("Leave out {names}.")),
+        // That was found with the actions.
+        need: None,
         ..fix.clone()
     };
     fix.omit_from(&changed.ok()?, run);

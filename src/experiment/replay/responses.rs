@@ -67,7 +67,10 @@ impl Replayer<'_> {
         let mut bare = self.variation(&trial.fix);
         bare.overrides.clear();
         let bare = self.replay(&bare).ok()?;
-        if LEAD * scale.harm(&bare) <= self.harm(&trial, scale) {
+        let whole = self.known(&self.variation(&trial.fix))?;
+        let missed = scale.effect(Figure::Missed, [&bare, &whole]);
+        if LEAD * scale.harm(&bare) <= scale.harm(&whole) && !missed.is_some_and(|it| it.is_gain())
+        {
             let alone = Vec::from_iter(responses::without(self.run, harmful));
             trial = self.least_harmful(&tested.problem, alone, scale)?;
         }

@@ -10,7 +10,7 @@ use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::measurement::accounts::thresholds::{IN_HAND_MAX, STALL};
 use crate::sim::command::Command;
 
-/// Records that a client has failed or duplicated rank with a shortfall of this many times as many.
+/// A client's duplicates rank with a shortfall of this many times as many records.
 const DWARFS: u64 = 100;
 
 /// Greater is worse. The fields decide in their order.
@@ -66,10 +66,10 @@ impl Severity {
         }
     }
 
-    /// Its rank in a run whose largest shortfall has this many records.
+    /// The rank of duplicates in a run whose largest shortfall has this many records.
     fn beside(mut self, shortfall: u64) -> Self {
-        if self.level == Level::Failure && (1..=shortfall / DWARFS).contains(&self.records) {
-            self.level = Level::Shortfall;
+        if self.records <= shortfall / DWARFS {
+            self.level = self.level.min(Level::Shortfall);
         }
         self
     }
@@ -140,7 +140,7 @@ pub(super) fn sort(problems: &mut [Problem], amounts: &Amounts) {
         .filter(|it| it.level == Level::Shortfall);
     let shortfall = shortfalls.map(|it| it.records).max().unwrap_or(0);
     let severity = |harm: &ProblemHarm| match harm.symptom {
-        Symptom::Records(_) => harm.severity(amounts).beside(shortfall),
+        Symptom::Records(Measure::Duplicated) => harm.severity(amounts).beside(shortfall),
         _ => harm.severity(amounts),
     };
     problems.stable_sort_by_cached_key(|problem| {
@@ -175,12 +175,12 @@ mod tests {
     }
 
     #[test]
-    fn a_hundred_times_as_many_unsent_records_outrank_failed_ones_but_never_lost_ones() {
+    fn a_hundred_times_as_many_unsent_records_outrank_duplicates() {
         let any = part(Mechanism::Failover);
         let unsent = Severity::of(Symptom::Unsent, &any, 1_000);
-        let is_worse =
-            |symptom, records| unsent < Severity::of(symptom, &any, records).beside(1_000);
-        assert!(is_worse(FAILED, 11) && !is_worse(FAILED, 10) && is_worse(LOST, 1));
+        let duplicates =
+            |records| Severity::of(Symptom::Records(Measure::Duplicated), &any, records);
+        assert!(duplicates(10).beside(1_000) < unsent && unsent < duplicates(11).beside(1_000));
     }
 
     #[test]
