@@ -19,6 +19,7 @@ pub(crate) mod challenge;
 mod execute;
 pub(crate) mod faults;
 mod focus;
+pub(crate) mod fork;
 mod journal;
 pub(crate) mod key_moment;
 mod known;
@@ -134,6 +135,8 @@ pub struct Session {
     /// See [`Session::with_attached`].
     attached: background::Slot<Box<dyn Any + Send>>,
     settling: settling::Settling,
+    /// The faults on the time axis, and how far the run was when they were listed.
+    fault_changes: background::Slot<([usize; 3], Vec<faults::changes::Change>)>,
     /// Reusable buffer for the engine's output.
     output: EventBatch,
 }
@@ -188,6 +191,7 @@ impl Session {
             real_clients: None,
             attached: background::Slot::empty(),
             settling: background::Slot::empty(),
+            fault_changes: background::Slot::empty(),
             output: EventBatch::default(),
             spec,
         };

@@ -100,7 +100,8 @@ pub(crate) struct RunArgs {
     #[command(flatten)]
     cluster: ClusterOptions,
     /// Engine events for the replays that test a report's causes and fixes: a number such as 50M,
-    /// 0 or unlimited. By default, a run of up to 12M events is tested. Implies --headless.
+    /// 0 or unlimited. They are exact; by default, a run of over 12M events is tested on a coarse
+    /// copy if that is faithful. Implies --headless.
     #[arg(long, value_name = "EVENTS")]
     replay_budget: Option<Budget>,
     /// Run N seeds, starting with --seed or the scenario's, and fail if any of them fails. The

@@ -7,15 +7,19 @@
 
 pub(crate) mod actions;
 pub(crate) mod bottleneck;
+mod budget;
 pub(crate) mod causes;
 pub(crate) mod chains;
+mod coarse;
 pub(crate) mod findings;
 pub(crate) mod fixes;
 mod lookahead;
 pub(crate) mod offers;
 mod outcome;
 pub(crate) mod outlook;
+mod play;
 pub(crate) mod problem;
+mod recovery;
 mod responses;
 mod suggestions;
 #[cfg(test)]
@@ -24,7 +28,7 @@ pub(crate) mod toll;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
-use std::str::FromStr;
+use std::sync::Arc;
 
 use crate::compact::Sort;
 use crate::insight::diagnosis::triage::{Symptom, Triage};
@@ -33,61 +37,19 @@ use crate::os::interrupt;
 use crate::os::task::{Task, cores};
 use crate::rehearsal::log::Scheduled;
 use crate::scenario::Scenario;
+use crate::session::Session;
 use crate::session::faults::Fault;
-use crate::session::until::Stride;
-use crate::session::{Memory, Session};
-use crate::sim::ids::ProducerIndex;
-use crate::sim::time::{SimSpan, SimTime};
+use crate::session::fork::Forks;
+use crate::session::spec::RunSpec;
+pub(crate) use budget::Budget;
+use budget::{Priority, Purse};
+use coarse::CoarseCopy;
 use outcome::ReplayOutcome;
-use suggestions::Cutoff;
-
-/// The most snapshots kept of the run, each from just before a fault.
-const SNAPSHOTS_MAX: usize = 16;
-/// A replay is budgeted at the run's cost plus 1/N of it.
-const MARGIN_PARTS: u64 = 8;
-/// The events of the largest run that is replayed by default.
-const RUN_EVENTS_MAX: u64 = 12_000_000;
-/// By default, the events for the cause and the fixes of each problem. A fix can make a stalled
-/// run many times as busy, so this does not depend on the run.
-const ESSENTIAL_EVENTS: u64 = 6 * RUN_EVENTS_MAX;
-/// By default, the events for all other replays, such as those with other seeds.
-const EXTRA_EVENTS: u64 = 4_000_000;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Budget {
-    /// Enough to test each problem of a run of up to [`RUN_EVENTS_MAX`].
-    #[default]
-    Automatic,
-    /// The engine events that all replays of one run may take together.
-    Events(u64),
-}
-
-impl Budget {
-    pub(crate) const NONE: Self = Self::Events(0);
-}
-
-impl FromStr for Budget {
-    type Err = &'static str;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let (digits, factor) = match text.char_indices().next_back() {
-            _ if text == "unlimited" => return Ok(Self::Events(u64::MAX)),
-            Some((end, 'k')) => (&text[..end], 1_000),
-            Some((end, 'M')) => (&text[..end], 1_000_000),
-            _ => (text, 1),
-        };
-        let events = digits
-            .parse()
-            .ok()
-            .and_then(|number: u64| number.checked_mul(factor));
-        events
-            .map(Self::Events)
-            .ok_or("expected a number of events, such as 50M, or `unlimited`")
-    }
-}
+use play::{Cutoff, Ended, Play};
+use recovery::Recovery;
 
 /// How a replay differs from the run.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 struct Variation {
     /// Indexes of the omitted faults, ascending.
     omitted: Vec<usize>,
@@ -108,35 +70,39 @@ impl Variation {
     }
 }
 
+/// Two fixes can have the same settings in another order.
+impl PartialEq for Variation {
+    fn eq(&self, other: &Self) -> bool {
+        let Self {
+            omitted,
+            withheld,
+            keeps_restarts,
+            seed,
+            overrides,
+        } = self;
+        (omitted, withheld) == (&other.omitted, &other.withheld)
+            && (*keeps_restarts, *seed) == (other.keeps_restarts, other.seed)
+            && overrides.len() == other.overrides.len()
+            && overrides.iter().all(|it| other.overrides.contains(it))
+    }
+}
+
+/// What a replay is to find out, which decides when it can stop.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Question {
+    /// The amount of each symptom, which no longer changes after a final recovery.
+    Harm,
+    /// Every measure, such as the delivered share.
+    Everything,
+}
+
 /// Why a replay has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Skipped {
-    /// It exceeds the budget, or was stopped.
+    /// It exceeds the budget, or was interrupted.
     Budget,
-    /// The scenario rejects its overrides.
-    Invalid,
-}
-
-/// The part of an automatic budget that pays for a replay.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Priority {
-    Essential,
-    Extra,
-    /// Only the outcomes of earlier replays are used.
-    Known,
-}
-
-/// A replay on another thread.
-struct Running {
-    variation: Variation,
-    task: Task<Played>,
-}
-
-struct Played {
-    events: u64,
-    /// `None` if it did not reach the end.
-    outcome: Option<ReplayOutcome>,
-    is_cut_off: bool,
+    /// The scenario rejects its overrides, or a [`Cutoff`] has ended it.
+    Rejected,
 }
 
 /// Runs each variation once, within a budget.
@@ -146,271 +112,260 @@ struct Replayer<'a> {
     faults: Vec<Fault>,
     /// Cached outcomes. The first is that of the original run.
     outcomes: Vec<(Variation, Rc<ReplayOutcome>)>,
-    invalid: Vec<Variation>,
-    /// The replays that a [`Cutoff`] has ended. They have no outcome.
-    cut_off: Vec<Variation>,
-    /// The unchanged run just before each fault, taken on demand.
-    snapshots: Vec<Session>,
-    budget: Budget,
+    /// The replays that have stopped at their recovery, and can go on for another question.
+    paused: Vec<(Variation, Session)>,
+    rejected: Vec<Variation>,
+    /// It applies to the replays of fixes.
+    cutoff: Option<Cutoff>,
+    /// The number of replays that a cutoff has ended.
+    cut_off: usize,
+    forks: Forks,
+    recovery: Option<Recovery>,
+    /// What is replayed in place of a large run.
+    copy: Option<CoarseCopy>,
+    purse: Purse,
     /// Whether it tries no fix that leaves out a command.
     keeps_commands: bool,
     /// The number of problems whose fixes it tries.
     fixed_problems: usize,
-    priority: Priority,
-    /// In events: the original run's cost, the replays' total, and what is left at each priority.
-    cost: u64,
-    spent: u64,
-    essential: u64,
-    extra: u64,
 }
 
 impl<'a> Replayer<'a> {
     fn new(run: &'a Session, summary: &'a RunSummary, budget: Budget) -> Self {
+        let original = ReplayOutcome::of(run, &summary.triage, summary.measures.clone());
         Self {
             run,
             keeps_commands: false,
             fixed_problems: findings::PROBLEMS_MAX,
             triage: &summary.triage,
             faults: run.suspect_faults(),
-            outcomes: vec![(
-                Variation::default(),
-                Rc::new(ReplayOutcome::of(
-                    run,
-                    &summary.triage,
-                    summary.measures.clone(),
-                )),
-            )],
-            invalid: Vec::new(),
-            cut_off: Vec::new(),
-            snapshots: Vec::new(),
-            budget,
-            priority: Priority::Essential,
-            cost: run.events().max(1),
-            spent: 0,
-            essential: ESSENTIAL_EVENTS,
-            extra: EXTRA_EVENTS,
+            outcomes: vec![(Variation::default(), Rc::new(original))],
+            paused: Vec::new(),
+            rejected: Vec::new(),
+            cutoff: None,
+            cut_off: 0,
+            forks: Forks::default(),
+            recovery: Recovery::of(run, &summary.triage),
+            copy: None,
+            purse: Purse::new(budget, run.events()),
         }
     }
 
+    /// The run with which replays are compared: the coarse copy, if there is one.
     fn original(&self) -> Rc<ReplayOutcome> {
-        Rc::clone(&self.outcomes[0].1)
+        self.original_for(self.copy.is_some())
+    }
+
+    fn original_for(&self, is_coarse: bool) -> Rc<ReplayOutcome> {
+        let copy = self.copy.as_ref().filter(|_| is_coarse);
+        Rc::clone(copy.map_or(&self.outcomes[0].1, |it| &it.outcome))
     }
 
     fn with_priority<T>(&mut self, priority: Priority, work: impl FnOnce(&mut Self) -> T) -> T {
-        let outer = std::mem::replace(&mut self.priority, priority);
+        let outer = std::mem::replace(&mut self.purse.priority, priority);
         let result = work(self);
-        self.priority = outer;
+        self.purse.priority = outer;
         result
     }
 
-    /// The events that further replays may take.
-    const fn available(&self) -> u64 {
-        match (self.budget, self.priority) {
-            (_, Priority::Known) => 0,
-            (Budget::Events(limit), _) => limit.saturating_sub(self.spent),
-            (Budget::Automatic, _) if RUN_EVENTS_MAX < self.cost => 0,
-            (Budget::Automatic, Priority::Essential) => self.essential,
-            (Budget::Automatic, Priority::Extra) => self.extra,
+    /// A fix that reaches the `cutoff` is rejected, but only for this `work`.
+    fn with_cutoff<T>(&mut self, cutoff: Option<Cutoff>, work: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = std::mem::replace(&mut self.cutoff, cutoff);
+        let rejected = self.rejected.len();
+        let result = work(self);
+        self.rejected.truncate(rejected);
+        self.cutoff = outer;
+        result
+    }
+
+    fn answer(&self, variation: &Variation, question: Question) -> Option<Rc<ReplayOutcome>> {
+        if *variation == Variation::default() {
+            return Some(self.original());
         }
-    }
-
-    const fn charge(&mut self, events: u64) {
-        self.spent += events;
-        let left = match self.priority {
-            Priority::Essential => &mut self.essential,
-            Priority::Extra | Priority::Known => &mut self.extra,
-        };
-        *left = left.saturating_sub(events);
-    }
-
-    /// How many full replays are expected to fit in the budget.
-    const fn affordable(&self) -> u64 {
-        self.available() / (self.cost + self.cost / MARGIN_PARTS)
-    }
-
-    fn known(&self, variation: &Variation) -> Option<Rc<ReplayOutcome>> {
-        let (_, outcome) = self.outcomes.iter().find(|(done, _)| done == variation)?;
+        let (_, outcome) = self.outcomes.iter().find(|(done, it)| {
+            done == variation
+                && (self.copy.is_some() || !it.is_coarse)
+                && (question == Question::Harm || it.is_whole())
+        })?;
         Some(Rc::clone(outcome))
     }
 
+    fn known(&self, variation: &Variation) -> Option<Rc<ReplayOutcome>> {
+        self.answer(variation, Question::Everything)
+    }
+
+    fn known_harm(&self, variation: &Variation) -> Option<Rc<ReplayOutcome>> {
+        self.answer(variation, Question::Harm)
+    }
+
+    fn harm_of(&mut self, variation: &Variation) -> Option<Rc<ReplayOutcome>> {
+        self.ask([(variation.clone(), Question::Harm)]);
+        self.known_harm(variation)
+    }
+
     fn amount(&mut self, variation: &Variation, symptom: Symptom) -> Option<u64> {
-        Some(self.replay(variation).ok()?.amount(symptom))
+        Some(self.harm_of(variation)?.amount(symptom))
     }
 
     fn replay(&mut self, variation: &Variation) -> Result<Rc<ReplayOutcome>, Skipped> {
         self.replay_all(vec![variation.clone()]);
-        if self.invalid.contains(variation) {
-            return Err(Skipped::Invalid);
+        if self.rejected.contains(variation) {
+            return Err(Skipped::Rejected);
         }
         self.known(variation).ok_or(Skipped::Budget)
     }
 
-    /// Runs the first variations that fit in the budget in parallel,
-    /// each with an equal share of it.
     fn replay_all(&mut self, variations: Vec<Variation>) {
-        self.replay_until(variations, &Cutoff::default());
+        self.ask(variations.into_iter().map(|it| (it, Question::Everything)));
     }
 
-    fn replay_until(&mut self, variations: Vec<Variation>, cutoff: &Cutoff) {
-        let most = self
-            .affordable()
-            .max((self.cost <= self.available()).into());
-        let mut due = Vec::new();
-        for it in variations {
+    /// Runs the first replays that fit in the budget in parallel, each with an equal share of it.
+    fn ask(&mut self, questions: impl IntoIterator<Item = (Variation, Question)>) {
+        let most = self.purse.affordable().max(self.purse.covers_one().into());
+        let mut due: Vec<(Variation, Question)> = Vec::new();
+        for (it, question) in questions {
             if (due.len() as u64) < most
-                && self.known(&it).is_none()
-                && !self.invalid.contains(&it)
-                && !due.contains(&it)
+                && self.answer(&it, question).is_none()
+                && !self.rejected.contains(&it)
+                && due.iter().all(|other| other.0 != it)
             {
-                due.push(it);
+                due.push((it, question));
             }
         }
-        let share = self.available() / due.len().max(1) as u64;
-        // The others can run while this thread takes the snapshots.
-        due.stable_sort_by_key(|it| !it.omitted.is_empty() || !it.withheld.is_empty());
+        let share = self.purse.available() / due.len().max(1) as u64;
+        // The others can run while this thread gets to the forks.
+        due.stable_sort_by_key(|(it, _)| !it.omitted.is_empty() || !it.withheld.is_empty());
         let mut running = VecDeque::new();
-        for variation in due {
+        for (variation, question) in due {
             if running.len() == cores()
-                && let Some(oldest) = running.pop_front()
+                && let Some((oldest, task)) = running.pop_front()
             {
-                self.finish(oldest);
+                self.finish(oldest, task);
             }
-            match self.start(&variation, share, cutoff.clone()) {
-                Ok(task) => running.push_back(Running { variation, task }),
-                Err(Skipped::Invalid) => self.invalid.push(variation),
+            match self.start(&variation, question, share) {
+                Ok(play) => running.push_back((variation, Task::start(move || play.run()))),
+                Err(Skipped::Rejected) => self.rejected.push(variation),
                 Err(Skipped::Budget) => {}
             }
         }
-        for replay in running {
-            self.finish(replay);
+        for (variation, task) in running {
+            self.finish(variation, task);
         }
     }
 
-    fn finish(&mut self, Running { variation, task }: Running) {
-        let Ok(played) = task.wait() else {
+    fn finish(&mut self, variation: Variation, task: Task<(u64, Ended)>) {
+        let Ok((events, ended)) = task.wait() else {
             return;
         };
-        self.charge(played.events);
-        if let Some(outcome) = played.outcome {
-            self.outcomes.push((variation, Rc::new(outcome)));
-        } else if played.is_cut_off {
-            self.cut_off.push(variation);
+        self.purse.charge(events);
+        if std::env::var_os("KDBG").is_some() { eprintln!("DBG {:.2} {:?} w{} s{} {:?} {}", events as f64 / self.run.events() as f64, variation.omitted, variation.withheld.len(), variation.seed, variation.overrides, match &ended { Ended::Answered(it, p) => format!("coarse={} paused={}", it.is_coarse, p.is_some()), Ended::CutOff => "cut".to_owned(), _ => "unfinished".to_owned() }); }
+        match ended {
+            Ended::Answered(outcome, paused) => {
+                if let Some(copy) = &mut self.copy
+                    && copy.has_no_race_of(&outcome)
+                {
+                    copy.is_refuted = true;
+                    self.purse.budget = Budget::NONE;
+                }
+                self.paused
+                    .extend(paused.map(|it| (variation.clone(), *it)));
+                self.outcomes.retain(|(done, _)| *done != variation);
+                self.outcomes.push((variation, Rc::from(outcome)));
+            }
+            Ended::CutOff => {
+                self.cut_off += 1;
+                self.rejected.push(variation);
+            }
+            Ended::Unfinished => {}
         }
     }
 
     fn start(
         &mut self,
         variation: &Variation,
+        question: Question,
         share: u64,
-        cutoff: Cutoff,
-    ) -> Result<Task<Played>, Skipped> {
+    ) -> Result<Play, Skipped> {
         interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
-        let spent = self.spent;
-        let shares_start = variation.only_omits_faults() && self.faults.len() > 1;
-        let mut session = match (variation.omitted.first(), variation.withheld.first()) {
-            (Some(&first), _) if shares_start => self.before(self.faults[first].at, share)?,
-            (None, Some(first)) => self.before(first.at, share)?,
-            _ => self.open(variation)?,
+        let (spec, is_coarse) = self.spec_of(variation)?;
+        let session = match self.paused.iter().position(|it| it.0 == *variation) {
+            Some(index) => self.paused.swap_remove(index).1,
+            None => self.fork(variation, spec, is_coarse)?,
         };
-        let share = share.saturating_sub(self.spent - spent);
-        session.reduce_to_replay();
-        if variation.seed > 0 {
-            session.stop_diagnosing();
-        }
-        session.omit(&variation.withheld);
-        for &fault in &variation.omitted {
-            session.omit(&self.faults[fault].commands);
-            if variation.keeps_restarts {
-                session.restart_only(&self.faults[fault].commands);
-            }
-        }
-        let end = self.run.now();
-        let culprits = self.triage.culprits.clone();
-        let variation = variation.clone();
-        Ok(Task::start(move || {
-            let start = session.events();
-            let is_spent = exceeds(start.saturating_add(share));
-            let must_stop = |it: &Session| is_spent(it) || cutoff.is_reached(it);
-            let outcome = play(&mut session, end, &must_stop, &culprits, &variation);
-            Played {
-                events: session.events() - start,
-                outcome: outcome.ok(),
-                is_cut_off: cutoff.is_reached(&session),
-            }
-        }))
+        let is_fix = !variation.overrides.is_empty();
+        Ok(Play {
+            recovery: self
+                .recovery
+                .filter(|_| question == Question::Harm && !is_fix)
+                .map(|it| it.after_commands_of(&session)),
+            cutoff: self.cutoff.clone().filter(|_| is_fix),
+            end: self.run.now(),
+            events_max: share,
+            culprits: self.triage.culprits.clone(),
+            is_other_seed: variation.seed > 0,
+            is_coarse,
+            activity: match (is_coarse, self.purse.is_for_large_run()) {
+                (true, _) => coarse::ACTIVITY,
+                (false, true) => budget::LARGE_ACTIVITY,
+                (false, false) => "replaying",
+            },
+            session,
+        })
     }
 
-    fn open(&self, variation: &Variation) -> Result<Session, Skipped> {
-        let spec = self.run.spec();
-        let mut scenario = match &variation.overrides[..] {
-            [] => Scenario::clone(&spec.scenario),
-            sets => spec
-                .scenario
-                .with_sets(sets)
-                .map_err(|_problems| Skipped::Invalid)?,
+    /// The run that a variation describes, and whether that is a coarse one.
+    fn spec_of(&self, variation: &Variation) -> Result<(RunSpec, bool), Skipped> {
+        let (mut spec, is_coarse) = match (&variation.overrides[..], variation.seed, &self.copy) {
+            ([], 0, Some(copy)) => (copy.run.spec().clone(), true),
+            ([], 0, None) => (self.run.spec().clone(), false),
+            (sets, seed, copy) => {
+                let own = self.run.scenario();
+                let mut scenario = match sets {
+                    [] => Scenario::clone(own),
+                    _ => own.with_sets(sets).map_err(|_problems| Skipped::Rejected)?,
+                };
+                if seed > 0 {
+                    scenario.config_mut().seed = self.seed(seed);
+                }
+                let mut spec = self.run.spec_for(scenario);
+                let coarse = copy
+                    .as_ref()
+                    .and_then(|_| coarse::scenario(&spec.scenario, own));
+                let is_coarse = coarse.is_some();
+                spec.scenario = coarse.map_or(spec.scenario, Arc::new);
+                (spec, is_coarse)
+            }
         };
-        if variation.seed > 0 {
-            scenario.config_mut().seed = self.seed(variation.seed);
+        spec.omitted.extend_from_slice(&variation.withheld);
+        for &fault in &variation.omitted {
+            spec.omitted.extend_from_slice(&self.faults[fault].commands);
         }
-        Ok(Session::start(
-            self.run.spec_for(scenario),
-            Memory::ForwardsOnly,
-        ))
+        Ok((spec, is_coarse))
+    }
+
+    fn fork(
+        &mut self,
+        variation: &Variation,
+        spec: RunSpec,
+        is_coarse: bool,
+    ) -> Result<Session, Skipped> {
+        let fork = match self.copy.as_mut().filter(|_| is_coarse) {
+            Some(copy) => copy.forks.open(&copy.run, spec),
+            None => self.forks.open(self.run, spec),
+        };
+        let mut fork = fork.map_err(|_interrupted| Skipped::Budget)?;
+        if variation.seed > 0 {
+            fork.stop_diagnosing();
+        }
+        if variation.keeps_restarts {
+            for &fault in &variation.omitted {
+                fork.restart_only(&self.faults[fault].commands);
+            }
+        }
+        Ok(fork)
     }
 
     fn seed(&self, offset: u64) -> u64 {
         self.run.scenario().config.seed.wrapping_add(offset)
     }
-
-    /// A copy of the run from before any event at time `at`.
-    fn before(&mut self, at: SimTime, share: u64) -> Result<Session, Skipped> {
-        let earlier = self
-            .snapshots
-            .iter()
-            .filter(|it| it.now() < at)
-            .max_by_key(|it| it.now());
-        let mut session = earlier.map_or_else(|| self.run.rerun(), Session::clone);
-        session.reduce_to_replay();
-        let stop = at - SimSpan::from_nanos(1);
-        if session.now() < stop {
-            let start = session.events();
-            let reached = advance(&mut session, stop, &exceeds(start.saturating_add(share)));
-            self.charge(session.events() - start);
-            reached?;
-            if self.snapshots.len() < SNAPSHOTS_MAX {
-                self.snapshots.push(session.clone());
-            }
-        }
-        Ok(session)
-    }
-}
-
-/// Plays a replay to `end`, unless it must stop earlier.
-fn play(
-    session: &mut Session,
-    end: SimTime,
-    must_stop: &dyn Fn(&Session) -> bool,
-    culprits: &[ProducerIndex],
-    variation: &Variation,
-) -> Result<ReplayOutcome, Skipped> {
-    advance(session, end, must_stop)?;
-    session.finish();
-    interrupt::check().map_err(|_interrupted| Skipped::Budget)?;
-    Ok(ReplayOutcome::of_replay(session, culprits, variation))
-}
-
-fn advance(
-    session: &mut Session,
-    to: SimTime,
-    must_stop: &dyn Fn(&Session) -> bool,
-) -> Result<(), Skipped> {
-    let _interrupted = session.advance_until("replaying", to, Stride::Samples, must_stop);
-    if session.now() < to.min(session.end()) {
-        return Err(Skipped::Budget);
-    }
-    Ok(())
-}
-
-fn exceeds(events_max: u64) -> impl Fn(&Session) -> bool {
-    move |session| events_max < session.events()
 }

@@ -217,8 +217,9 @@ impl Director {
         Ok(())
     }
 
-    /// Brings the run to `at_micros` of the recording.
-    fn advance(&mut self, at_micros: u64) {
+    /// Brings the run to `at_micros` of the recording. If the last frame `was_still`, its layout
+    /// holds.
+    fn advance(&mut self, at_micros: u64, was_still: bool) {
         let elapsed = Duration::from_micros(at_micros - self.before_micros);
         self.before_micros = at_micros;
         let was_moving = self.run.is_moving();
@@ -228,7 +229,9 @@ impl Director {
             Style::Session => self.pass_in_session(elapsed),
             _ => self.pass(elapsed),
         }
-        self.run.measure(self.area);
+        if !was_still {
+            self.run.measure(self.area);
+        }
         // The user saw where the run stopped, however soon the next key followed.
         let has_moved = was_moving || from != self.run.session.now();
         if self.style == Style::Session && has_moved && !self.run.is_moving() {

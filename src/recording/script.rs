@@ -33,6 +33,9 @@ use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::Speed;
 use crate::tui::state::seek::Target;
 
+/// The longest recording at the default frame rate.
+const WAITS_MAX: SimSpan = SimSpan::from_seconds(9_000);
+
 /// One step of a recording.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Action {
@@ -91,16 +94,26 @@ impl Script {
     pub fn parse(text: &str) -> Result<Self, ScriptProblem> {
         let mut actions = Vec::new();
         let mut header = None;
+        let mut waited = SimSpan::ZERO;
         for (number, line) in (1..).zip(text.lines()) {
             let problem = |text: String| ScriptProblem { line: number, text };
             let words = shell_words::split(line)
                 .map_err(|_unclosed| problem("unterminated quotation mark".to_owned()))?;
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
+            let known = actions.len();
             match &words[..] {
                 ["session", words @ ..] if actions.is_empty() && header.is_none() => {
                     header = Some(Header::parse(words).map_err(problem)?);
                 }
                 words => read(words, &mut actions).map_err(problem)?,
+            }
+            // A saved session has its user's idle time, which the recording shortens.
+            if let (Some(Action::Wait(span)), None) = (actions[known..].last(), &header) {
+                waited = waited + *span;
+                if WAITS_MAX < waited {
+                    let text = "the waits up to here exceed 2.5 hours, which is the longest recording";
+                    return Err(problem(text.to_owned()));
+                }
             }
         }
         Ok(Self { actions, header })
@@ -227,6 +240,9 @@ mod tests {
         assert_eq!(problem("\npress hyper"), "line 2: unknown key `hyper`");
         assert!(problem("jump").starts_with("line 1: expected `at TIME …`"));
         assert!(problem("type \"open").contains("unterminated"));
+        assert!(problem("wait 700h").starts_with("line 1: the waits up to here exceed 2.5 hours"));
+        assert!(problem("wait 2h\npress e\nat 1s wait 31m").starts_with("line 3: the waits"));
+        assert!(Script::parse("wait 2h\nwait 30m").is_ok());
         assert!(problem("wait soon").starts_with("line 1: "));
     }
 }

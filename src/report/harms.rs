@@ -47,7 +47,17 @@ pub(super) fn value(symptom: Symptom, amount: u64) -> String {
 
 /// `3,172 records fail`.
 pub(super) fn clause(symptom: Symptom, amount: u64) -> String {
-    let [name, value] = [name(symptom).to_owned(), value(symptom, amount)];
+    clause_after("", symptom, amount)
+}
+
+/// [`clause`] for the amount in a coarse copy.
+pub(super) fn rough_clause(symptom: Symptom, amount: u64) -> String {
+    clause_after(number::ABOUT, symptom, number::rough(amount))
+}
+
+fn clause_after(prefix: &str, symptom: Symptom, amount: u64) -> String {
+    let [name, value] = [name(symptom).to_owned(), prefix.to_owned() + &value(symptom, amount)];
+    let count = |amount, noun| prefix.to_owned() + &count(amount, noun);
     let be = plural(amount.max(1), "is", "are");
     let fail = plural(amount.max(1), "fails", "fail").to_owned();
     let (noun, verb) = match symptom {

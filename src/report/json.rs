@@ -78,6 +78,7 @@ impl<'a> Run<'a> {
             replays: json!({
                 "count": findings.replays,
                 "events": findings.events,
+                "coarse": findings.is_coarse,
                 "problems": symptoms.collect::<Vec<_>>(),
             }),
             outlook: outlook::json(&findings.outlook),

@@ -60,7 +60,11 @@ fn faults(tested: &[Tested]) -> Vec<usize> {
 
 impl Replays<'_> {
     fn clause(self, amount: u64) -> String {
-        harms::clause(self.symptom, amount)
+        if self.causes.is_coarse {
+            harms::rough_clause(self.symptom, amount)
+        } else {
+            harms::clause(self.symptom, amount)
+        }
     }
 
     fn commands(self, faults: impl IntoIterator<Item = usize>, last: &str) -> String {

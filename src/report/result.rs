@@ -112,7 +112,12 @@ fn aftermath(report: &Report) -> impl Iterator<Item = String> {
     // A lesson draws its own conclusion.
     let is_told = report.lesson.conclusion.is_none() && !report.timeline.rows.is_empty();
     let response = timeline::without_response(&report.findings.response).filter(|_| is_told);
-    written.into_iter().chain(response)
+    let coarse = report.findings.is_coarse.then(|| {
+        "The replays use a coarse copy of this large run; `--replay-budget unlimited` makes them \
+         exact"
+            .to_owned()
+    });
+    written.into_iter().chain(response).chain(coarse)
 }
 
 /// The sentences on what `--strict` and `--seeds` add to the verdict.

@@ -1,4 +1,4 @@
-//! Background work that is valid for one version of a run.
+//! Background work and results that are valid for one version of a run.
 
 use std::any::Any;
 use std::fmt;

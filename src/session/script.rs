@@ -14,8 +14,8 @@ use crate::rehearsal::script::{Moment, ScriptLine, ScriptProblem};
 use crate::rehearsal::{Mode, Verdict};
 use crate::sim::time::SimTime;
 
+use super::Session;
 use super::until::Stride;
-use super::{Memory, Session};
 
 const IDLE: &str = "doing nothing";
 const SOLVED: &str = "reference solution";
@@ -182,9 +182,11 @@ impl Session {
         }
         let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
         let reference = (!solution.is_empty()).then_some((SOLVED, &solution[..]));
+        let Ok(start) = Self::trial((*self.spec.scenario).clone(), self.mode(), solution) else {
+            return Some(debrief);
+        };
         for (name, lines) in [(IDLE, &[][..])].into_iter().chain(reference) {
-            let mut other = Self::open((*self.spec.scenario).clone(), Memory::ForwardsOnly);
-            other.set_mode(self.mode());
+            let mut other = start.clone();
             if other.play(lines).is_ok() {
                 debrief
                     .comparison

@@ -25,6 +25,8 @@ pub const BYTES_MAX: usize = 192 << 20;
 /// For a large cluster, the limit grows up to this in order to hold [`LARGE_COUNT`] snapshots.
 const LARGE_BYTES_MAX: usize = 400 << 20;
 const LARGE_COUNT: usize = 8;
+/// The memory limit of a run that keeps snapshots only for its replays.
+const FORK_BYTES_MAX: usize = 48 << 20;
 /// Least replay effort between snapshots per byte copied, so that copying takes a tenth of a run.
 const PER_BYTE: u64 = 3;
 /// A replay that takes more than this is noticeable.
@@ -104,6 +106,8 @@ struct Kept {
 #[derive(Clone, Debug)]
 pub(super) struct Snapshots {
     pub(super) memory: Memory,
+    /// See [`Session::keep_forks`].
+    has_forks: bool,
     kept: Vec<Arc<Kept>>,
     spacing: Effort,
     bytes: usize,
@@ -117,6 +121,7 @@ impl Snapshots {
     pub(super) fn new(memory: Memory) -> Self {
         Self {
             memory,
+            has_forks: false,
             kept: Vec::new(),
             spacing: SPACING,
             bytes: 0,
@@ -203,9 +208,23 @@ impl Session {
         self.keep_snapshot();
     }
 
+    /// Keeps a snapshot from before each later command of the timeline, from which a replay can
+    /// begin.
+    pub(crate) const fn keep_forks(&mut self) {
+        self.snapshots.has_forks = true;
+    }
+
+    fn is_last_sample_before_command(&self) -> bool {
+        let timeline = &self.spec.scenario.config.timeline;
+        let next = timeline.get(timeline.partition_point(|it| it.0 <= self.now()));
+        next.is_some_and(|it| it.0 <= self.next_sample)
+    }
+
     /// Takes a snapshot if one is due.
     pub(super) fn keep_snapshot(&mut self) {
-        if !self.snapshots.are_kept() {
+        let can_rewind = self.snapshots.are_kept();
+        let is_fork = self.snapshots.has_forks && self.is_last_sample_before_command();
+        if !can_rewind && !is_fork {
             return;
         }
         if self.snapshots.near_at <= self.now() {
@@ -216,6 +235,9 @@ impl Session {
         if self.snapshots.is_due(self.now(), effort) {
             let bytes = self.simulation.bytes_copied() + self.insight.bytes_copied();
             let bytes = bytes + self.logs.bytes_copied();
+            if !can_rewind && FORK_BYTES_MAX < self.snapshots.bytes + bytes {
+                return;
+            }
             self.snapshots.free_capacity(bytes);
             self.snapshots.keep(Kept {
                 snapshot: self.copied(),

@@ -128,7 +128,8 @@ impl Session {
     /// Leaves out the work that a replay's outcome does not depend on.
     pub(crate) fn reduce_to_replay(&mut self) {
         self.insight.reduce_to_replay();
-        self.rehearsal = None;
+        self.snapshots = Snapshots::new(Memory::ForwardsOnly);
+        (self.rehearsal, self.continued, self.unchanged, self.before) = Default::default();
         self.judge_as_written();
     }
 
@@ -140,10 +141,16 @@ impl Session {
     /// Lets this copy of a run that has reached its end go on until `end`.
     pub(super) fn prolong(&mut self, end: SimTime) {
         self.simulation.end_at(end);
-        self.snapshots = Snapshots::new(Memory::ForwardsOnly);
         self.is_finished = false;
-        (self.continued, self.unchanged, self.before) = Default::default();
         self.reduce_to_replay();
+    }
+
+    /// A copy of this unfinished run, which has ended now.
+    pub(crate) fn ended(&self) -> Self {
+        let mut copy = self.clone();
+        copy.simulation.end_at(self.now());
+        copy.finish();
+        copy
     }
 
     /// A copy of this finished run that goes on until `end`, without expectations.

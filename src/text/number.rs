@@ -3,6 +3,14 @@
 use crate::sim::time::{SimSpan, SimTime};
 
 const KIB: f64 = 1024.0;
+/// What precedes a [`rough`] count.
+pub(crate) const ABOUT: &str = "about ";
+
+/// A count rounded by at most 1%: 55,797 is 56,000, and 2,138,220 is 2,140,000.
+pub(crate) fn rough(count: u64) -> u64 {
+    let unit = 10_u64.pow((count / 50).max(1).ilog10());
+    count.saturating_add(unit / 2) / unit * unit
+}
 
 /// Bytes with a binary unit, in at most eight cells: `512 B`, `16.0 KiB`, `31.9 MiB`, `176 KiB`.
 pub fn bytes(count: u64) -> String {

@@ -203,6 +203,9 @@ fn report(
     preview: Option<Preview<'_>>,
 ) -> Result<Outcome, Exit> {
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
+    if args.replay_budget != Some(Budget::NONE) {
+        session.keep_forks();
+    }
     if let Err(problem) = prepare(&mut session, args) {
         return Ok(unloadable(name.to_owned(), problem));
     }

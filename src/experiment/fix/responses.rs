@@ -129,7 +129,7 @@ pub(crate) fn without(run: &Session, harmful: Vec<Fault>) -> Option<Fix> {
 
 /// A fix that only has changes, in a run without some of its `actions`.
 pub(crate) fn sparing(run: &Session, fix: &Fix, actions: &[Fault]) -> Option<Fix> {
-    let names = names_of(actions, run).filter(|_| fix.omitted.is_empty())?;
+    let names = names_of(actions, run)?;
     let changed = run.scenario().with_sets(&lesson::overrides(&fix.changes));
     let mut fix = Fix {
         omitted: actions.to_vec(),

@@ -13,7 +13,7 @@ use super::fixes::verdict::EFFECT;
 use super::outcome::ReplayOutcome;
 use super::problem::TestedProblem;
 use super::toll::{Effect, Figure, Scale};
-use super::{ESSENTIAL_EVENTS, Replayer, Variation};
+use super::{Replayer, Variation};
 use crate::compact::{Sort, push_new};
 use crate::experiment::effects::measures_of;
 use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
@@ -175,7 +175,13 @@ impl Response {
     /// Whether a run has an action after a fault, whatever its problems. A lesson that shows a
     /// procedure working is no incident.
     pub(crate) fn may_have_averted(run: &Session) -> bool {
-        !run.follows_its_lesson() && !find::actions(run, &run.suspect_faults(), &[], &[]).is_empty()
+        !run.follows_its_lesson() && !Self::commands(run, &run.suspect_faults()).is_empty()
+    }
+
+    /// The commands of the actions, as far as they can be told from causes without a replay.
+    pub(super) fn commands(run: &Session, faults: &[Fault]) -> Vec<Scheduled> {
+        let actions = find::actions(run, faults, &[], &[]).into_iter();
+        actions.flat_map(|it| it.commands).map(|it| it.command).collect()
     }
 
     /// Whether a problem is only the rebalance after an action, whose credit includes that.
@@ -255,7 +261,7 @@ impl Replayer<'_> {
             return Response::default();
         }
 
-        self.essential = ESSENTIAL_EVENTS;
+        self.purse.renew();
         let first = |count| -> Vec<_> { (0..actions.len()).map(|it| it < count).collect() };
         // A healthy run needs no other replay, unless it would have had a problem.
         let counts = 0..if problems.is_empty() {
@@ -304,7 +310,7 @@ impl Replayer<'_> {
     fn helpful(&self, problems: &[TestedProblem]) -> Vec<Fault> {
         let actual = self.original();
         let helps = |&(index, _): &(usize, &Fault)| {
-            self.known(&Variation::without(index, 0))
+            self.known_harm(&Variation::without(index, 0))
                 .is_some_and(|without| {
                     let mut leads = problems.iter().map(TestedProblem::lead);
                     leads.any(|it| {
@@ -336,7 +342,7 @@ impl Replayer<'_> {
             let mut faultless = unaided.clone();
             push_new(&mut faultless.omitted, fault);
             faultless.omitted.stable_sort_by_key(|&it| it);
-            if let (Some(with), Ok(without)) = (self.known(unaided), self.replay(&faultless))
+            if let (Some(with), Some(without)) = (self.known(unaided), self.harm_of(&faultless))
                 && without.remainder(harm, &with) as f64 <= EFFECT * harm.amount as f64
             {
                 averted.push(fault);

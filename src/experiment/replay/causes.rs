@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use super::{Replayer, Symptom, Variation};
+use super::{Question, Replayer, Symptom, Variation};
 use crate::compact::{Sort, SortedSet};
 use crate::insight::comparison::Measure;
 use crate::sim::ids::ProducerIndex;
@@ -56,6 +56,8 @@ pub(crate) struct Causes {
     pub(crate) alone: Vec<Tested>,
     /// Faults that the budget did not cover.
     pub(crate) untested: Vec<usize>,
+    /// Whether its amounts are those of a coarse copy.
+    pub(crate) is_coarse: bool,
 }
 
 impl Causes {
@@ -141,7 +143,7 @@ impl Replayer<'_> {
         for offset in 1..=SEEDS_MAX {
             let variation = Variation::seed(offset);
 
-            if self.affordable() == 0 && self.known(&variation).is_none() {
+            if self.purse.affordable() == 0 && self.known_harm(&variation).is_none() {
                 break;
             }
             let amount = self.amount(&variation, symptom)?;
@@ -181,7 +183,9 @@ impl Replayer<'_> {
             is_confirmed: false,
         };
         let suspects = self.suspects(claims);
-        let mut causes = Causes::default();
+        let mut causes = Causes {
+ is_coarse: self.copy.is_some(),
+ ..Causes::default() };
         if suspects.is_empty() {
             causes.conclusion = Conclusion::NoFault;
             return (causes, claims.iter().map(unconfirmed).collect());
@@ -228,8 +232,8 @@ impl Experiment<'_, '_> {
         let total = self.total;
         let is_major = |&fault: &usize| claimed(self.claims, fault) * PARTS >= total;
         let (major, minor) = suspects.split_at(suspects.partition_point(is_major));
-        self.replayer
-            .replay_all(major.iter().map(|&it| Variation::without(it, 0)).collect());
+        let without = |&fault: &usize| (Variation::without(fault, 0), Question::Harm);
+        self.replayer.ask(major.iter().map(without));
         for &fault in major {
             self.leave_out(fault, true);
         }
@@ -246,10 +250,9 @@ impl Experiment<'_, '_> {
         }
         // Testing only a few of many faults would waste the budget.
         let fits_budget =
-            minor.len() < GROUP_MIN || minor.len() as u64 <= self.replayer.affordable();
+            minor.len() < GROUP_MIN || minor.len() as u64 <= self.replayer.purse.affordable();
         if fits_budget {
-            self.replayer
-                .replay_all(minor.iter().map(|&it| Variation::without(it, 0)).collect());
+            self.replayer.ask(minor.iter().map(without));
         }
         for &fault in minor {
             self.leave_out(fault, fits_budget);
@@ -258,7 +261,7 @@ impl Experiment<'_, '_> {
 
     fn leave_out(&mut self, fault: usize, may_replay: bool) {
         let variation = Variation::without(fault, 0);
-        let is_known = may_replay || self.replayer.known(&variation).is_some();
+        let is_known = may_replay || self.replayer.known_harm(&variation).is_some();
         let amount = is_known
             .then(|| self.replayer.amount(&variation, self.symptom))
             .flatten();
@@ -281,7 +284,7 @@ impl Experiment<'_, '_> {
         let own = self.claims.iter().filter(|it| it.fault == Some(fault));
         let victims: Vec<_> = own.flat_map(|it| &it.victims).copied().collect();
         let original = self.replayer.original();
-        let replay = self.replayer.known(&Variation::without(fault, 0))?;
+        let replay = self.replayer.known_harm(&Variation::without(fault, 0))?;
         let [with, without] =
             [&original, &replay].map(|it| it.amounts.longest_delay(self.symptom, &victims));
 
@@ -330,7 +333,7 @@ impl Experiment<'_, '_> {
             .filter(|_| matches!(self.symptom, Symptom::Warning(_)))?;
         let [with, without] = [
             self.replayer.original(),
-            self.replayer.known(&Variation::without(fault, 0))?,
+            self.replayer.known_harm(&Variation::without(fault, 0))?,
         ]
         .map(|it| it.amounts.summary.value(measure));
         Some((with? - without?) * (PARTS as f64) < with?)

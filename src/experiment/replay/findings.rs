@@ -6,7 +6,7 @@ use super::causes::{Attribution, Causes, Claim, Conclusion};
 use super::chains::{Explained, Revised};
 use super::outlook::Outlook;
 use super::problem::TestedProblem;
-use super::{Budget, ESSENTIAL_EVENTS, Priority, Replayer, Variation};
+use super::{Budget, Priority, Question, Replayer, Variation};
 use crate::compact::{Sort, SortedMap, push_new};
 use crate::experiment::fix::Fix;
 use crate::insight::comparison::Measure;
@@ -41,6 +41,8 @@ pub(crate) struct Findings {
     /// The number of replays, and their events.
     pub(crate) replays: usize,
     pub(crate) events: u64,
+    /// Whether they were those of a coarse copy.
+    pub(crate) is_coarse: bool,
     pub(crate) outlook: Outlook,
     pub(crate) response: Response,
 }
@@ -139,6 +141,21 @@ impl Findings {
     }
 
     fn by(mut replayer: Replayer<'_>, summary: &RunSummary) -> Self {
+        replayer.try_coarse_copy();
+        let findings = Self::with(&mut replayer, summary);
+        if !replayer.copy.is_some_and(|it| it.is_refuted) {
+            return findings;
+        }
+        let mut exact = Replayer {
+            keeps_commands: replayer.keeps_commands,
+            fixed_problems: replayer.fixed_problems,
+            ..Replayer::new(replayer.run, summary, Budget::Automatic)
+        };
+        exact.purse.spent = replayer.purse.spent;
+        Self::with(&mut exact, summary)
+    }
+
+    fn with(replayer: &mut Replayer<'_>, summary: &RunSummary) -> Self {
         let run = replayer.run;
         let mut examined = Vec::new();
         let mut findings = Self {
@@ -155,7 +172,7 @@ impl Findings {
                 causes,
                 attributions,
                 ..
-            } = known.unwrap_or_else(|| replayer.examine_lesser(finding));
+            } = known.unwrap_or_else(|| replayer.about(symptom, |it| it.examine_lesser(finding)));
             let mut finding = finding.clone();
             let mut leads = findings.problems.iter().map(TestedProblem::lead);
             if finding.role == Role::Problem && leads.all(|it| it.symptom != symptom) {
@@ -197,12 +214,11 @@ impl Findings {
                 .stable_sort_by_key(|it| response.costs_nothing_in(it));
             replayer.try_responses(&mut findings.problems, &findings.response);
         }
-        let outlook = Outlook::of(run, &summary.triage, &findings.problems);
-        replayer.essential = ESSENTIAL_EVENTS;
-        findings.outlook = outlook.tested(run, &summary.triage, replayer.available());
-        findings.replays = replayer.outcomes.len() - 1 + replayer.cut_off.len();
-        findings.events = replayer.spent;
-        findings.faults = replayer.faults;
+        findings.outlook = replayer.outlook(&findings.problems);
+        findings.is_coarse = replayer.copy.is_some();
+        findings.replays = replayer.outcomes.len() - 1 + replayer.cut_off;
+        findings.events = replayer.purse.spent;
+        findings.faults = std::mem::take(&mut replayer.faults);
         findings
     }
 
@@ -260,47 +276,79 @@ impl Replayer<'_> {
         let suggestions = self.promising_suggestions();
         let mut problems: Vec<TestedProblem> = Vec::new();
         for problem in &self.triage.problems {
-            let lead = problem.lead();
-            let is_tried = problems.len() < PROBLEMS_MAX;
-            let owner = |replayer: &Self, fault| {
-                let mut earlier = problems.iter();
-                earlier.position(|it| replayer.accounts_for(it, problem, fault))
-            };
-
-            // The replays so far may make its own unnecessary.
-            let mut fault = self.fault_of(&lead.main().cause);
-            let mut index = owner(self, fault);
-            if index.is_none() {
-                let result = self.examine(problem, is_tried);
-                fault = result.attributions[lead.index].fault;
-                index = owner(self, fault).or_else(|| result.absorbing(lead, &problems));
-                if index.is_none() {
-                    let mut tested = self.corrected(problem, &result);
-                    if is_tried {
-                        self.essential = ESSENTIAL_EVENTS;
-                        self.find_bottleneck(&mut tested);
-                    }
-                    index = problems
-                        .iter()
-                        .position(|it| it.bottleneck.is_same(&tested.bottleneck));
-                    problems.extend(index.is_none().then_some(tested));
+            self.about(problem.lead().symptom, |replayer| {
+                let rival = replayer.rival(problem);
+                let index = replayer.place(problem, &mut problems, examined, rival.is_none());
+                if index < replayer.fixed_problems {
+                    let tested = &mut problems[index];
+                    replayer.with_cutoff(rival, |it| it.try_fixes(tested, &suggestions));
                 }
-                examined.push(result);
-            }
-
-            if let Some(index) = index {
-                self.merge(&mut problems[index], problem, fault);
-            }
-            let index = index.unwrap_or(problems.len() - 1);
-            if index < self.fixed_problems {
-                self.try_fixes(&mut problems[index], &suggestions);
-            }
+            });
         }
 
         for tested in &mut problems {
             self.apportion(&mut tested.problem);
         }
         problems
+    }
+
+    /// Tests the cause of a problem, and adds it to the `problems` or to one of them. Returns its
+    /// index. `tries_fix` tells whether its first fix is sure to need a whole replay.
+    fn place(
+        &mut self,
+        problem: &Problem,
+        problems: &mut Vec<TestedProblem>,
+        examined: &mut Vec<Examined>,
+        tries_fix: bool,
+    ) -> usize {
+        let lead = problem.lead();
+        let is_tried = problems.len() < PROBLEMS_MAX;
+        let owner = |replayer: &Self, fault| {
+            let mut earlier = problems.iter();
+            earlier.position(|it| replayer.accounts_for(it, problem, fault))
+        };
+
+        // The replays so far may make its own unnecessary.
+        let mut fault = self.fault_of(&lead.main().cause);
+        let mut index = owner(self, fault);
+        if index.is_none() {
+            let result = if is_tried {
+                self.examine(problem, tries_fix && self.fixed_problems > 0)
+            } else {
+                self.examine_lesser(self.triage.finding_of(lead))
+            };
+            fault = result.attributions[lead.index].fault;
+            index = owner(self, fault).or_else(|| result.absorbing(lead, problems));
+            if index.is_none() {
+                let mut tested = self.corrected(problem, &result);
+                if is_tried {
+                    self.purse.renew();
+                    self.find_bottleneck(&mut tested);
+                }
+                index = problems
+                    .iter()
+                    .position(|it| it.bottleneck.is_same(&tested.bottleneck));
+                problems.extend(index.is_none().then_some(tested));
+            }
+            examined.push(result);
+        }
+
+        if let Some(index) = index {
+            self.merge(&mut problems[index], problem, fault);
+        }
+        index.unwrap_or(problems.len() - 1)
+    }
+
+    fn outlook(&mut self, problems: &[TestedProblem]) -> Outlook {
+        self.purse.renew();
+        let outlook = Outlook::of(self.run, self.triage, problems);
+        let run = self.copy.as_ref().map_or(self.run, |it| &it.run);
+        let tested = outlook.clone().tested(run, self.triage, self.purse.available());
+        if self.copy.is_some() && tested.has_race() {
+            outlook
+        } else {
+            tested
+        }
     }
 
     /// Whether a known replay leaves little of a problem's worst kind of harm. One record that
@@ -313,7 +361,7 @@ impl Replayer<'_> {
             .filter(|it| it.symptom.class() == class);
         let total: u64 = harms.clone().map(|it| it.amount).sum();
 
-        self.known(variation).is_some_and(|replay| {
+        self.known_harm(variation).is_some_and(|replay| {
             let left: u64 = harms.map(|it| replay.amount_of_victims(it)).sum();
             left * PARTS <= total
         })
@@ -442,15 +490,10 @@ impl Replayer<'_> {
         self.with_priority(priority, |it| it.causes_of(finding))
     }
 
-    /// If a problem `is_tried`, its root and its first fix are replayed side by side before
-    /// anything else.
-    fn examine(&mut self, problem: &Problem, is_tried: bool) -> Examined {
+    /// The root of a problem and its first fix are replayed side by side before anything else.
+    fn examine(&mut self, problem: &Problem, tries_fix: bool) -> Examined {
         let lead = problem.lead();
         let finding = self.triage.finding_of(lead);
-        if !is_tried {
-            return self.examine_lesser(finding);
-        }
-
         let proposals = self
             .run
             .proposals(lead, &faults::behind(&self.faults, lead));
@@ -458,21 +501,22 @@ impl Replayer<'_> {
         let fix = proposals
             .iter()
             .find(is_fix)
-            .filter(|_| self.fixed_problems > 0);
+            .filter(|_| tries_fix);
         let fix = fix.map(|it| self.variation(&it.with_largest_buffers()));
         let limits = self.run.suspect_limits(lead);
         let relaxation = limits.first().map(|it| self.variation(&it.relaxation));
         let root = self
             .fault_of(&lead.main().cause)
-            .map(|it| Variation::without(it, 0));
-        self.essential = ESSENTIAL_EVENTS;
-        self.replay_all(root.into_iter().chain(relaxation).chain(fix).collect());
+            .map(|it| (Variation::without(it, 0), Question::Harm));
+        let others = relaxation.into_iter().chain(fix);
+        self.purse.renew();
+        self.ask(root.into_iter().chain(others.map(|it| (it, Question::Everything))));
 
         let examined = self.with_priority(Priority::Extra, |it| it.causes_of(finding));
         if examined.attributions[lead.index].is_confirmed {
             return examined;
         }
-        self.essential = self.cost.saturating_mul(SEARCH_REPLAYS);
+        self.purse.allow(SEARCH_REPLAYS);
         self.causes_of(finding)
     }
 }

@@ -150,7 +150,7 @@ impl Trial {
     }
 
     /// Whether no other fix needs to be tried.
-    fn is_final(&self) -> bool {
+    pub(super) fn is_final(&self) -> bool {
         self.verdict == FixVerdict::Helps
             && self.is_cure
             && !self.misses_limit

@@ -2,9 +2,10 @@
 //!
 //! Invariant: the findings are the same as without this, which only saves the wait for them.
 
+use super::budget::{Budget, LARGE_EVENTS_MAX};
 use super::findings::Findings;
-use super::{Budget, RUN_EVENTS_MAX, advance, exceeds};
 use crate::os::task::Task;
+use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::time::SimTime;
 
@@ -44,8 +45,11 @@ impl Session {
             let spec = self.spec().clone();
             *lookahead = Lookahead::Running(Task::start(move || {
                 let mut run = Self::start(spec, Memory::ForwardsOnly);
-                advance(&mut run, SimTime::NEVER, &exceeds(RUN_EVENTS_MAX)).ok()?;
-                Some(Findings::of(&run, Budget::Automatic))
+                run.keep_forks();
+                let is_too_large = |it: &Self| LARGE_EVENTS_MAX < it.events();
+                run.advance_until("replaying", SimTime::NEVER, Stride::Samples, &is_too_large)
+                    .ok()?;
+                (run.end() <= run.now()).then(|| Findings::of(&run, Budget::Automatic))
             }));
         });
     }

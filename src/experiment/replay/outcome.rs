@@ -2,7 +2,6 @@
 
 use std::cell::LazyCell;
 
-use super::Variation;
 use super::toll::Toll;
 use crate::experiment::fix::Fix;
 use crate::insight::comparison::{Measure, Summary};
@@ -16,6 +15,7 @@ use crate::insight::run_summary::RunSummary;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
 use crate::session::{Session, faults};
 use crate::sim::ids::ProducerIndex;
+use crate::sim::time::SimSpan;
 
 /// The most proposals that are kept for a problem of a replay.
 const LEFTOVER_FIXES_MAX: usize = 3;
@@ -38,6 +38,11 @@ pub(super) struct ReplayOutcome {
     /// The brokers that a rolling restart has not reached by the end.
     pub(super) unrolled: usize,
     pub(super) toll: Toll,
+    /// The rest of the run, if it has stopped at its recovery. Only its harm is then complete.
+    pub(super) unplayed: SimSpan,
+    pub(super) is_coarse: bool,
+    /// The harms by chance that a coarse replay has had. It has no amounts for them.
+    pub(super) races: Vec<Measure>,
 }
 
 pub(super) struct Leftover {
@@ -64,19 +69,22 @@ impl ReplayOutcome {
             active: insight.warnings().active().map(|it| it.kind).collect(),
             measures,
             leftovers: Vec::new(),
+            unplayed: SimSpan::ZERO,
+            is_coarse: false,
+            races: Vec::new(),
         }
     }
 
     pub(super) fn of_replay(
         session: &Session,
         culprits: &[ProducerIndex],
-        variation: &Variation,
+        is_other_seed: bool,
     ) -> Self {
         let simulation = session.simulation();
         let insight = session.insight();
         let triage = Triage::of(simulation, insight, Some(culprits));
         // Another seed tests no fix.
-        if variation.seed > 0 {
+        if is_other_seed {
             return Self::of(session, &triage, triage.amounts.summary.clone());
         }
         let summary = RunSummary::with(triage, simulation, insight);
@@ -186,6 +194,12 @@ impl ReplayOutcome {
     }
 
     pub(super) fn amount(&self, symptom: Symptom) -> u64 {
-        self.amounts.of(symptom)
+        // A warning that holds at a recovery goes on holding.
+        let lasting = self.active.iter().filter(|&&it| symptom == Symptom::Warning(it));
+        self.amounts.of(symptom) + lasting.count() as u64 * self.unplayed.as_seconds() as u64
+    }
+
+    pub(super) fn is_whole(&self) -> bool {
+        self.unplayed == SimSpan::ZERO
     }
 }

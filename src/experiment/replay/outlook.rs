@@ -3,7 +3,7 @@
 //!
 //! Invariant: the outlook changes no measurement and no verdict of the run itself.
 
-use super::RUN_EVENTS_MAX;
+use super::budget::LARGE_EVENTS;
 use super::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
 use crate::insight::measurement::hazard::Hazard;
@@ -68,6 +68,12 @@ impl Outlook {
         harms.flat_map(|it| faults::behind(&self.faults, it))
     }
 
+    /// Whether the continued run has harm that depends on the timing of its requests.
+    pub(super) fn has_race(&self) -> bool {
+        let mut problems = self.continuation.iter().flat_map(|it| &it.problems);
+        problems.any(|it| it.harms.iter().any(ProblemHarm::depends_on_timing))
+    }
+
     pub(super) fn needs_continuation(&self) -> bool {
         !self.faults.is_empty() && self.continuation.is_none()
     }
@@ -76,7 +82,7 @@ impl Outlook {
     /// `events_max`.
     pub(super) fn tested(mut self, run: &Session, triage: &Triage, events_max: u64) -> Self {
         let span = horizon(run.simulation().config());
-        let events_max = events_max.min(RUN_EVENTS_MAX);
+        let events_max = events_max.min(LARGE_EVENTS.max(run.events()));
         let expected = run.events() as f64 * span.as_seconds() / run.now().as_seconds();
         if !self.needs_continuation() || run.is_live() || (events_max as f64) < expected {
             return self;

@@ -5,7 +5,7 @@ use super::causes::{Causes, Conclusion};
 use super::chains::Explained;
 use super::findings::Examined;
 use super::fixes::{FixVerdict, Trial};
-use super::{ESSENTIAL_EVENTS, Replayer, Variation};
+use super::{Replayer, Variation};
 use crate::compact::push_new;
 use crate::experiment::fix::Fix;
 use crate::insight::diagnosis::triage::{
@@ -147,7 +147,7 @@ impl Replayer<'_> {
         // A change of settings or of the rate can be a cause without being in the chain.
         let original = self.original();
         for &(index, _) in &causes.effects {
-            let without = self.known(&Variation::without(index, 0));
+            let without = self.known_harm(&Variation::without(index, 0));
             let is_own = without.is_some_and(|it| it.remainder(lead, &original) < lead.amount);
             let repair = self.faults[index].repair();
             if is_own && matches!(repair, Remedy::RollBack | Remedy::LowerRate) && !has_part(index)
@@ -210,7 +210,7 @@ impl Replayer<'_> {
     /// Tries the fixes of the harm that describes a problem. While none helps, it goes on to the
     /// harms of other victims.
     pub(super) fn try_fixes(&mut self, tested: &mut TestedProblem, suggestions: &[Fix]) {
-        self.essential = ESSENTIAL_EVENTS;
+        self.purse.renew();
         let restarts = self.harmful_restarts(tested);
         let faults = tested.faults.clone();
         let causes: Vec<_> = faults.iter().collect();

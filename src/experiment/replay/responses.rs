@@ -3,16 +3,17 @@
 
 use super::actions::{Action, Credit, Response};
 use super::fixes::{FixVerdict, Trial};
+use super::play::Cutoff;
 use super::problem::TestedProblem;
 use super::toll::{Figure, Scale};
-use super::{ESSENTIAL_EVENTS, Replayer};
+use super::{Replayer};
 use crate::experiment::fix::Fix;
 use crate::experiment::fix::responses::{self, Moment};
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm};
 use crate::remedy::Approach;
-use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
+use crate::session::faults::{self, Fault};
 
 /// A setting that prevents the next incident too keeps the lead, unless a response leaves less than
 /// this share of its harm.
@@ -24,11 +25,30 @@ impl Replayer<'_> {
     pub(super) fn try_responses(&mut self, problems: &mut [TestedProblem], response: &Response) {
         let mut fix = responses::without(self.run, self.harmful(response));
         for tested in problems.iter_mut().take(self.fixed_problems) {
-            self.respond_to(tested, response, fix.take());
+            let fix = fix.take();
+            self.about(tested.lead().symptom, |it| it.respond_to(tested, response, fix));
         }
         if let Some(worst) = problems.first_mut().filter(|_| self.fixed_problems > 0) {
             self.spare_actions(worst, response);
         }
+    }
+
+    /// In a large run, the response to the main problem's cause is tried first. If that is a cure,
+    /// a setting is replayed only for as long as it can still take the lead.
+    pub(super) fn rival(&mut self, problem: &Problem) -> Option<Cutoff> {
+        let lead = problem.lead();
+        let is_main = std::ptr::eq(problem, &raw const self.triage.problems[0]);
+        let has_responses = !self.keeps_commands && self.fixed_problems > 0;
+        if !(is_main && has_responses && self.purse.is_for_large_run() && self.can_respond(lead)) {
+            return None;
+        }
+        let causes = faults::behind(&self.faults, lead);
+        let moment = Moment::of(self.run, &causes).filter(|it| it.at < lead.whole().last)?;
+        let fixes = responses::proposals(self.run, moment, &[], &causes, lead);
+        let actual = self.original();
+        let scale = Scale::of_run(&actual, lead);
+        let best = self.least_harmful(problem, fixes, scale)?;
+        best.is_final().then(|| scale.beyond(self.harm(&best, scale) / LEAD))
     }
 
     /// A replay keeps the run's actions, which can spoil a fix. So the best fixes are also tried
@@ -100,7 +120,7 @@ impl Replayer<'_> {
         fixes: Vec<Fix>,
         scale: Scale<'_>,
     ) -> Option<Trial> {
-        self.essential = ESSENTIAL_EVENTS;
+        self.purse.renew();
         self.replay_all(fixes.iter().map(|it| self.variation(it)).collect());
         let trials = fixes
             .into_iter()
@@ -134,7 +154,13 @@ impl Replayer<'_> {
 
         let actual = self.original();
         let scale = Scale::of_run(&actual, lead);
-        let Some(best) = self.least_harmful(&tested.problem, fixes, scale) else {
+        let Some(best) = self.least_harmful(&tested.problem, fixes.clone(), scale) else {
+            // Otherwise a spent budget would read as if nothing could be done.
+            if tested.trials.is_empty() && tested.advice.is_empty() {
+                let trials = fixes.into_iter().filter_map(|it| self.probe(&tested.problem, lead, it));
+                let untested = Vec::from_iter(trials.filter(|it| it.verdict == FixVerdict::Untested));
+                tested.trials = untested;
+            }
             return;
         };
 

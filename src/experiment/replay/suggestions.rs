@@ -1,43 +1,27 @@
 //! Replays a lesson's suggestions for as long as they may help with a problem.
 
+use std::sync::Arc;
+
 use super::Replayer;
 use super::fixes::verdict::EFFECT;
+use super::play::Cutoff;
 use crate::experiment::fix::Fix;
-use crate::insight::diagnosis::triage::{Amounts, ProblemHarm, Symptom};
+use crate::insight::diagnosis::triage::Triage;
 use crate::scenario::lesson::Suggestion;
 use crate::session::Session;
 
-/// Ends a replay once it can help with none of some problems. The default never does.
-#[derive(Clone, Default)]
-pub(super) struct Cutoff(Vec<Target>);
-
-#[derive(Clone, Copy)]
-struct Target {
-    symptom: Symptom,
-    amount: u64,
-    /// The part of the amount that every fix addresses.
-    addressed: u64,
-}
-
-impl Cutoff {
-    fn of<'a>(harms: impl Iterator<Item = &'a ProblemHarm>, amounts: &Amounts) -> Self {
-        let targets = harms.map(|it| Target {
-            symptom: it.symptom,
-            amount: amounts.of(it.symptom),
-            addressed: it.amount,
-        });
-        Self(targets.collect())
-    }
-
-    pub(super) fn is_reached(&self, replay: &Session) -> bool {
-        let is_missed = |it: &Target| {
-            let least = it
-                .symptom
-                .lower_bound(replay.simulation(), replay.insight());
-            (it.amount.saturating_sub(least) as f64) < (1.0 - EFFECT) * it.addressed as f64
-        };
-        !self.0.is_empty() && self.0.iter().all(is_missed)
-    }
+/// Ends a replay once it can help with no problem.
+fn cutoff(triage: &Triage) -> Cutoff {
+    let limits = triage.leads().map(|it| {
+        let total = triage.amounts.of(it.symptom) as f64;
+        (it.symptom, total - (1.0 - EFFECT) * it.amount as f64)
+    });
+    let limits: Vec<_> = limits.collect();
+    Arc::new(move |replay: &Session| {
+        limits.iter().all(|&(symptom, most)| {
+            most < symptom.lower_bound(replay.simulation(), replay.insight()) as f64
+        })
+    })
 }
 
 impl Replayer<'_> {
@@ -64,11 +48,10 @@ impl Replayer<'_> {
         }
         let mut suggestions = self.suggestions();
         let variations = suggestions.iter().map(|it| self.variation(it)).collect();
-        self.replay_until(
-            variations,
-            &Cutoff::of(self.triage.leads(), &self.triage.amounts),
-        );
-        suggestions.retain(|it| !self.cut_off.contains(&self.variation(it)));
+        self.with_cutoff(Some(cutoff(self.triage)), |replayer| {
+            replayer.replay_all(variations);
+            suggestions.retain(|it| !replayer.rejected.contains(&replayer.variation(it)));
+        });
         suggestions
     }
 }

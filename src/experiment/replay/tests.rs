@@ -3,6 +3,9 @@
 use super::findings::Findings;
 use super::*;
 use crate::scenario::{self, Overrides, Source, library};
+use crate::session::Memory;
+use crate::session::until::Stride;
+use crate::sim::time::SimTime;
 
 fn open(name: &str) -> Session {
     let scenario = scenario::open(Source::Embedded(name.to_owned()), &Overrides::default());
@@ -65,7 +68,7 @@ fn check_shortcuts(name: &str) -> usize {
             assert!(!whole.has_effect, "{name}: {}", fix.advice());
         }
     }
-    replayer.cut_off.len()
+    replayer.cut_off
 }
 
 #[test]

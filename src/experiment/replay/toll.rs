@@ -1,9 +1,12 @@
 //! What an incident has cost in one run, and the figures in which two runs of it differ.
 
+use std::sync::Arc;
+
 use super::outcome::ReplayOutcome;
+use super::play::Cutoff;
 use crate::experiment::effects::BLOCKED_SECONDS;
 use crate::insight::comparison::Measure;
-use crate::insight::diagnosis::triage::{Class, ProblemHarm, Symptom};
+use crate::insight::diagnosis::triage::{Amounts, Class, ProblemHarm, Symptom};
 use crate::insight::measurement::accounts::thresholds::IN_HAND_MAX;
 use crate::insight::measurement::accounts::{Delivery, PartitionAccount, ProducerAccount};
 use crate::session::Session;
@@ -100,6 +103,8 @@ pub(crate) struct Effect {
     pub(crate) after: f64,
     /// Whether only the end of the run has kept `before` from growing.
     pub(crate) is_open: bool,
+    /// Whether it is that of a coarse copy.
+    pub(crate) is_coarse: bool,
 }
 
 impl Effect {
@@ -265,6 +270,7 @@ impl<'a> Scale<'a> {
             before,
             after,
             is_open: figure.is_about_readers() && after < before && runs[0].toll.ends_behind,
+            is_coarse: runs.iter().any(|it| it.is_coarse),
         };
         // Records that get through at last reach their readers as a backlog, which is no cost.
         let [fewer, more] = runs.map(|it| it.measures.value(Measure::Consumed).unwrap_or(0.0));
@@ -350,13 +356,33 @@ impl<'a> Scale<'a> {
 
     /// All the harm of a run in the unit of its problem, with late records as well as missed ones.
     pub(super) fn harm(self, run: &ReplayOutcome) -> f64 {
-        let delay = if self.hits_consumers() {
-            self.value(Figure::PeakLag, run)
-        } else {
-            let backlog = run.measures.value(Measure::BacklogWait).unwrap_or(0.0);
-            let wait = run.amounts.longest_wait(|_| true).unwrap_or_default();
-            self.value(Figure::Late, run) * (wait.as_seconds().max(backlog) / WAIT_AS_MISS).min(1.0)
-        };
-        self.value(Figure::Missed, run) + delay
+        self.value(Figure::Missed, run) + self.delay()(&run.amounts)
+    }
+
+    /// Ends a replay once its [`Scale::harm`] is sure to exceed `most`.
+    pub(super) fn beyond(self, most: f64) -> Cutoff {
+        let delay = self.delay();
+        Arc::new(move |replay: &Session| {
+            let amounts = Amounts::new(replay.simulation(), replay.insight());
+            let missed = amounts.total(Measure::Failed) + amounts.total(Measure::Dropped);
+            most < missed as f64 + delay(&amounts)
+        })
+    }
+
+    /// What the delays of a run add to its harm.
+    fn delay(self) -> impl Fn(&Amounts) -> f64 + use<> {
+        let hits_consumers = self.hits_consumers();
+        let is_paced = self.actual.toll.has_paced_load();
+        move |amounts| {
+            let value = |measure| amounts.summary.value(measure).unwrap_or(0.0);
+            if hits_consumers {
+                return value(Measure::PeakLag);
+            }
+            let late = amounts.of(Symptom::Late) + amounts.of(Symptom::Backlogged);
+            let wait = amounts.longest_wait(|_| true).unwrap_or_default();
+            let wait = wait.as_seconds().max(value(Measure::BacklogWait));
+            let weight = if is_paced { wait / WAIT_AS_MISS } else { 0.0 };
+            late as f64 * weight.min(1.0)
+        }
     }
 }

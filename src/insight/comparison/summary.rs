@@ -143,6 +143,15 @@ impl Summary {
         own.sum()
     }
 
+    /// Forgets the values that are not `wanted`.
+    pub(crate) fn retain(&mut self, is_wanted: impl Fn(Measure, f64) -> bool) {
+        for (&measure, values) in Measure::ALL.iter().zip(&mut self.values) {
+            for (_, value) in values {
+                *value = value.filter(|&it| is_wanted(measure, it));
+            }
+        }
+    }
+
     /// Whether the scenario has something for this measure to measure.
     pub(crate) fn has(&self, measure: Measure) -> bool {
         !self.values[measure as usize].is_empty()

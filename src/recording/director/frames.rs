@@ -88,7 +88,7 @@ impl Director {
         for frame in 0..FRAMES_MAX {
             self.checkpoint()?;
             let before = self.pause();
-            self.advance(micros(frame));
+            self.advance(micros(frame), was_still);
 
             // The layout follows an action in the next frame, so that is drawn too.
             let is_still = before.is_some() && before == self.pause();
@@ -117,13 +117,15 @@ impl Director {
         Ok(())
     }
 
-    /// While a demo is paused, the actions that remain. Only one of them can change the screen.
-    fn pause(&self) -> Option<usize> {
-        let is_paused = self.style == Style::Auto
+    /// While the run is paused, all that can change the screen: the actions and commands that
+    /// remain, and whether the badge is shown.
+    fn pause(&self) -> Option<(usize, usize, bool)> {
+        let is_paused = matches!(self.style, Style::Auto | Style::Scripted)
             && !self.run.is_moving()
             && self.aside.actions.is_empty()
             && !self.is_done();
-        is_paused.then_some(self.script.actions.len())
+        let has_badge = self.before_micros <= self.badge.until_micros;
+        is_paused.then_some((self.script.actions.len(), self.journal.len(), has_badge))
     }
 
     /// Reports the progress: in recording time for a session, which may rewind.

@@ -48,7 +48,7 @@ fn director_of(scenario: Scenario, journal: Journal, spec: &RecordingSpec) -> Di
 
 impl Director {
     fn shoot(&mut self, at_micros: u64) -> Take {
-        self.advance(at_micros);
+        self.advance(at_micros, false);
         self.take()
     }
 }

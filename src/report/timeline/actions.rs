@@ -44,7 +44,7 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
             let remark = match &action.hindsight {
                 Some(Hindsight::Resized(later)) => match later.size().round() as u64 {
                     0 => " (none given the later actions)".to_owned(),
-                    size => format!(" ({} given the later actions)", number::count(size)),
+                    size => format!(" ({} given the later actions)", figure(later, size)),
                 },
                 Some(Hindsight::Overturned(own)) => {
                     format!(" (without the later actions: {})", phrase(&own[0], own))
@@ -66,12 +66,15 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
 /// `all` are the effects of its action.
 fn phrase(effect: &Effect, all: &[Effect]) -> String {
     let size = effect.size().round() as u64;
-    let records = bound(effect).to_owned() + &count(size, "record");
-    let seconds = bound(effect).to_owned() + &number::count(size);
+    let seconds = bounded(effect, size);
+    let counted = |noun: &str| format!("{seconds} {noun}{}", number::plural(size, "", "s"));
+    let records = counted("record");
     let is_net = all
         .iter()
         .any(|it| matches!(it.figure, Figure::Lost | Figure::Abandoned) && !it.is_gain());
     match (effect.figure, effect.is_gain()) {
+        (Figure::Missed, true) if is_net && effect.is_coarse => format!("saved {records} net"),
+        (Figure::Missed, false) if is_net && effect.is_coarse => format!("cost {records} net"),
         (Figure::Missed, true) if is_net => format!("saved a net {records}"),
         (Figure::Missed | Figure::Lost, true) => format!("saved {records}"),
         (Figure::Missed, false) if is_net => format!("cost a net {records}"),
@@ -87,42 +90,54 @@ fn phrase(effect: &Effect, all: &[Effect]) -> String {
         (Figure::PeakLag, false) => format!("added {records} to the peak lag"),
         (Figure::SecondsBehind, true) => format!("cut the time behind by {seconds} s"),
         (Figure::SecondsBehind, false) => format!("added {seconds} s to the time behind"),
-        (Figure::Duplicated, true) => format!("prevented {}", count(size, "duplicate")),
+        (Figure::Duplicated, true) => format!("prevented {}", counted("duplicate")),
         (Figure::Duplicated, false) => format!("duplicated {records}"),
         (Figure::Reordered, true) => format!("kept {records} in order"),
         (Figure::Reordered, false) => format!("reordered {records}"),
         (Figure::SkippedOffsets, true) => {
-            format!("kept {} from being skipped", count(size, "offset"))
+            format!("kept {} from being skipped", counted("offset"))
         }
-        (Figure::SkippedOffsets, false) => format!("skipped {}", count(size, "offset")),
-        (Figure::SplitKeys, true) => format!("kept {} on one partition", count(size, "key")),
-        (Figure::SplitKeys, false) => format!("split {}", count(size, "key")),
+        (Figure::SkippedOffsets, false) => format!("skipped {}", counted("offset")),
+        (Figure::SplitKeys, true) => format!("kept {} on one partition", counted("key")),
+        (Figure::SplitKeys, false) => format!("split {}", counted("key")),
         (Figure::LackingReplicas, true) if effect.after == 0.0 => {
             "restored the replicas".to_owned()
         }
         (Figure::LackingReplicas, true) => format!("restored {}", count(size, "replica")),
         (Figure::LackingReplicas, false) => format!("left {} out of sync", count(size, "replica")),
         (Figure::Problem(symptom), _) => {
-            let [before, after] =
-                [effect.before, effect.after].map(|it| harms::value(symptom, it as u64));
-            format!("{}: {after} instead of {before}", harms::name(symptom))
+            let [before, after] = [effect.before, effect.after]
+                .map(|it| harms::value(symptom, it as u64));
+            let about = if effect.is_coarse { number::ABOUT } else { "" };
+            format!("{}: {about}{after} instead of {before}", harms::name(symptom))
         }
     }
 }
 
-const fn bound(effect: &Effect) -> &'static str {
-    if effect.is_open { "at least " } else { "" }
+/// A count that the replays behind an effect have given.
+fn figure(effect: &Effect, count: u64) -> String {
+    if effect.is_coarse && count > 0 {
+        number::ABOUT.to_owned() + &number::count(number::rough(count))
+    } else {
+        number::count(count)
+    }
+}
+
+/// [`figure`] for a count that only the end of the run may have limited.
+fn bounded(effect: &Effect, count: u64) -> String {
+    let bound = if effect.is_open { "at least " } else { "" };
+    bound.to_owned() + &figure(effect, count)
 }
 
 /// A sentence without a full stop, if the actions have changed what the incident cost.
 pub(in crate::report) fn without_response(response: &Response) -> Option<String> {
     let total = response.total?;
-    let [unaided, actual] = [total.before, total.after].map(|it| number::count(it.round() as u64));
-    let unaided = bound(&total).to_owned() + &unaided;
+    let unaided = bounded(&total, total.before.round() as u64);
+    let actual = figure(&total, total.after.round() as u64);
     let outcome = match total.figure {
         Figure::Missed if response.shed > 0 => format!(
             "the run would have missed {unaided} records instead of {actual}, of which {} were shed",
-            number::count(response.shed)
+            figure(&total, response.shed)
         ),
         Figure::Missed => {
             format!("the run would have missed {unaided} records instead of {actual}")

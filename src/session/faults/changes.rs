@@ -8,6 +8,7 @@ use crate::rehearsal::log::Entry;
 use crate::remedy::Remedy;
 use crate::secrets::masked;
 use crate::session::Session;
+use crate::session::background::Job;
 use crate::sim::command::{BrokerFault, Command, ConsumerFault, LinkFault, ProducerFault};
 use crate::sim::config::{Config, LoadConfig, Peer, ProducerConfig, RATE_MAX, Rate, RateStep};
 use crate::sim::time::{SimSpan, SimTime};
@@ -51,12 +52,32 @@ impl Change {
 impl Session {
     /// The past and future faults, commands and steps of a load's rate, in time order.
     pub(crate) fn all_changes(&self) -> Vec<Change> {
-        let mut faults = self.faults_until(SimTime::NEVER);
-        faults.retain(|it| !self.has_refused(&it.commands[0]));
-        let mut changes: Vec<_> = faults.iter().map(|it| self.change_of(it)).collect();
+        let mut changes = self.fault_changes();
         changes.extend(self.load_steps().iter().map(LoadStep::change));
         changes.stable_sort_by_key(|it| it.from);
         changes
+    }
+
+    /// Every frame draws these, so they are kept until the run tells more about a command.
+    fn fault_changes(&self) -> Vec<Change> {
+        let timeline = self.spec.scenario.config.commands();
+        let resolved = timeline.filter(|(at, it)| {
+            matches!(it, Command::Deferred(_) | Command::KillCoordinator(_))
+                && self.insight.commands_at(*at).next().is_some()
+        });
+        let progress = [self.given, self.refusal_count(), resolved.count()];
+        let mut known = self.fault_changes.of(&self.spec);
+        known.take_if(|it| it.work.0 != progress || self.is_live() || self.has_typed_at(self.now()));
+        let known = known.get_or_insert_with(|| {
+            let mut faults = self.faults_until(SimTime::NEVER);
+            faults.retain(|it| !self.has_refused(&it.commands[0]));
+            let changes = faults.iter().map(|it| self.change_of(it));
+            Job {
+                spec: self.spec.clone(),
+                work: (progress, changes.collect()),
+            }
+        });
+        known.work.1.clone()
     }
 
     /// Whether the timeline or the user kills the coordinator of a `transactional.id`.

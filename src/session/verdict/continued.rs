@@ -143,9 +143,7 @@ impl Session {
             // A roll is judged as a whole.
             let is_broken = |&it: &usize| copy.insight.is_broken(it, &copy.simulation);
             if is_last || due.is_some() && next_verdict <= now && limits.iter().any(is_broken) {
-                let mut ended = copy.clone();
-                ended.simulation.end_at(now);
-                ended.finish();
+                let ended = copy.ended();
                 interrupt::check()?;
                 limits.retain(|&it| !self.adopt_later(it, &ended, Outcome::Failed));
                 for index in limits.drain(..if is_last { limits.len() } else { 0 }) {

@@ -2,6 +2,7 @@
 //! fault may come only then, and seeds do not vary the instant of a constant load or a heartbeat.
 
 use super::Session;
+use crate::session::fork::Forks;
 use crate::compact::push_new;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::insight::verdict::expect::judge::exposure::Shift;
@@ -75,12 +76,8 @@ impl Session {
         let Some(first) = tries.iter().map(|it| it.shift.from).min() else {
             return Ok(());
         };
-        let mut start = self.rerun();
-        start.reduce_to_replay();
+        let mut start = Forks::default().before(self, first)?;
         start.stop_diagnosing();
-        if SimTime::ZERO < first {
-            start.run_to(ACTIVITY, first - SimSpan::from_nanos(1))?;
-        }
 
         // Only a try that harms more records than every earlier one is played to the end.
         let mut worst = self.harm_by_chance();

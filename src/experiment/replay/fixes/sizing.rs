@@ -1,14 +1,20 @@
 //! Sizes a fix by replays: raises its capacities until they are enough, and then takes back what it
 //! does not need.
 
+use std::sync::Arc;
+
+use super::verdict::{CURED, LAG_CURED, producers};
 use super::{FixVerdict, Score, Trial};
 use crate::experiment::fix::Fix;
 use crate::experiment::fix::limits::relaxation;
 use crate::experiment::fix::size::{FIRST_STEP, Rate};
 use crate::experiment::replay::Replayer;
-use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::experiment::replay::play::Cutoff;
+use crate::insight::comparison::Measure;
+use crate::insight::diagnosis::triage::{Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart};
 use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::observation::names;
+use crate::session::Session;
 
 /// The highest step that is tried, at 256 times the scenario's value.
 const STEP_MAX: u32 = 4 * FIRST_STEP;
@@ -180,10 +186,37 @@ struct Search<'a, 'run> {
 impl Search<'_, '_> {
     /// The trial of a smaller fix, if that is enough.
     fn enough(&mut self, fix: Fix) -> Option<Trial> {
-        let trial = self.replayer.probe(self.problem, self.harm, fix)?;
+        let (problem, harm, cutoff) = (self.problem, self.harm, self.cutoff());
+        let trial = self.replayer.with_cutoff(cutoff, |it| it.probe(problem, harm, fix))?;
         trial
             .is_as_good_as(&self.larger, self.harm)
             .then_some(trial)
+    }
+
+    /// Ends the replay of a smaller fix once it has left more of the harm than the larger one.
+    /// `None` if a limit of the user's decides, or other problems have the same symptom.
+    fn cutoff(&self) -> Option<Cutoff> {
+        let (symptom, amount) = (self.harm.symptom, self.harm.amount);
+        if self.harm.main().fails_expectation() || amount < self.replayer.triage.amounts.of(symptom) {
+            return None;
+        }
+        let is_lag = symptom.measure() == Some(Measure::PeakLag);
+        let cured = if is_lag { LAG_CURED } else { CURED };
+        let most = cured.max(NOISE * self.larger.score.left as f64 / 1e3);
+        let victims = producers(self.harm);
+        let longest = self.replayer.triage.amounts.longest_delay(symptom, &victims);
+        let share = move |records: f64| (records / amount.max(1) as f64).min(1.0);
+
+        Some(Arc::new(move |replay: &Session| {
+            let (simulation, insight) = (replay.simulation(), replay.insight());
+            if symptom != Symptom::Late {
+                return most < share(symptom.lower_bound(simulation, insight) as f64);
+            }
+            let amounts = Amounts::new(simulation, insight);
+            let delay = amounts.longest_delay(symptom, &victims).as_seconds();
+            let late = amounts.summary.sum_of(Measure::Late, &victims);
+            most * longest.as_seconds() < share(late) * delay
+        }))
     }
 
     /// Takes a smaller fix if it is enough, and returns whether it was.

@@ -65,7 +65,22 @@ pub(super) fn of(
     if rows.is_empty() {
         rows.extend(effects.first().cloned());
     }
+    if runs[1].is_coarse {
+        rows.iter_mut().for_each(roughen);
+    }
     rows
+}
+
+/// Marks the values of a coarse copy, and rounds its counts.
+fn roughen(row: &mut MeasuredChange) {
+    for (shown, amount) in row.shown.iter_mut().zip(row.amounts) {
+        if let Some(amount) = amount.filter(|&it| it > 0.0) {
+            if let Some(measure) = row.measure.filter(|it| it.is_count()) {
+                *shown = measure.text(Some(number::rough(amount as u64) as f64));
+            }
+            shown.insert_str(0, number::ABOUT);
+        }
+    }
 }
 
 fn is_missed(symptom: Symptom) -> bool {

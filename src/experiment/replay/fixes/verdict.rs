@@ -25,7 +25,7 @@ pub(crate) const EFFECT: f64 = 0.75;
 /// The same for a cure.
 pub(super) const CURED: f64 = 0.05;
 /// The same for the cure of growing lag, which takes time to turn around.
-const LAG_CURED: f64 = 0.2;
+pub(super) const LAG_CURED: f64 = 0.2;
 /// In thousandths: what a fix leaves of a delay when its gain is beyond doubt.
 const CLEAR_GAIN_LEFT: u64 = 200;
 /// A harm is worse if it has grown by over 1/N.
@@ -34,7 +34,7 @@ const WORSE_PARTS: u64 = 10;
 const LAST_PARTS: u64 = 10;
 
 impl Replayer<'_> {
-    /// Replays a fix for one harm of a problem; `None` if the scenario rejects it.
+    /// Replays a fix for one harm of a problem; `None` if the scenario or a cutoff rejects it.
     pub(crate) fn trial(
         &mut self,
         problem: &Problem,
@@ -67,9 +67,9 @@ impl Replayer<'_> {
         let after = match replayed {
             Ok(outcome) => outcome,
             Err(Skipped::Budget) => return Some(trial),
-            Err(Skipped::Invalid) => return None,
+            Err(Skipped::Rejected) => return None,
         };
-        let before = self.original();
+        let before = self.original_for(after.is_coarse);
         let pair = Pair {
             problem,
             before: &before,
@@ -247,7 +247,7 @@ struct Pair<'a> {
 }
 
 /// The producers among the victims of a harm, ascending.
-fn producers(harm: &ProblemHarm) -> Vec<ProducerIndex> {
+pub(super) fn producers(harm: &ProblemHarm) -> Vec<ProducerIndex> {
     let all: SortedSet<_> = harm.parts.iter().flat_map(SymptomPart::producers).collect();
     all.into_iter().collect()
 }

@@ -9,6 +9,7 @@ use crate::insight::measurement::hazard::Hazard;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
 use crate::sim::Simulation;
+use crate::sim::config::Pacing;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 
@@ -142,9 +143,15 @@ impl Symptom {
             insight.ledger().account_of(it, sent).tally.failed()
         };
         let refused = |it| simulation.producer_totals(it).records_refused;
+        let unsent = |it| insight.accounts(simulation).producer(it).never_sent;
+        let never_catches_up = |it: &ProducerIndex| {
+            let own = &simulation.config().producers[it.index()];
+            !own.waits_for_results() && own.loads.iter().all(|it| it.pacing == Pacing::Closed)
+        };
         match self {
             Self::Records(Measure::Failed) => producers.map(failed).sum(),
             Self::Records(Measure::Refused) => producers.map(refused).sum(),
+            Self::Unsent => producers.filter(never_catches_up).map(unsent).sum(),
             Self::Warning(kind) if kind.is_timed() => {
                 let warnings = insight.warnings().all().iter();
                 let of_kind = warnings.filter(|it| it.kind == kind);
