@@ -111,7 +111,8 @@ impl Script {
             if let (Some(Action::Wait(span)), None) = (actions[known..].last(), &header) {
                 waited = waited + *span;
                 if WAITS_MAX < waited {
-                    let text = "the waits up to here exceed 2.5 hours, which is the longest recording";
+                    let text =
+                        "the waits up to here exceed 2.5 hours, which is the longest recording";
                     return Err(problem(text.to_owned()));
                 }
             }

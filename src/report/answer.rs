@@ -20,7 +20,7 @@ use crate::text::wrap;
 
 /// The width of the indentation and the label.
 const LABEL_COLUMNS: usize = 11;
-const NO_FIX: &str = "No setting is known to help.";
+const NO_FIX: &str = "kdrill has no remedy to try for this.";
 
 pub(super) struct Answer<'a> {
     report: &'a Report,

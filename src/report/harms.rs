@@ -56,7 +56,10 @@ pub(super) fn rough_clause(symptom: Symptom, amount: u64) -> String {
 }
 
 fn clause_after(prefix: &str, symptom: Symptom, amount: u64) -> String {
-    let [name, value] = [name(symptom).to_owned(), prefix.to_owned() + &value(symptom, amount)];
+    let [name, value] = [
+        name(symptom).to_owned(),
+        prefix.to_owned() + &value(symptom, amount),
+    ];
     let count = |amount, noun| prefix.to_owned() + &count(amount, noun);
     let be = plural(amount.max(1), "is", "are");
     let fail = plural(amount.max(1), "fails", "fail").to_owned();

@@ -88,7 +88,9 @@ impl RunSpec {
         let setups = || {
             scenarios.map(|it| {
                 let topics = it.config.topic_indices();
-                let planned: Vec<_> = topics.map(|own| it.config.partitions_planned(own)).collect();
+                let planned: Vec<_> = topics
+                    .map(|own| it.config.partitions_planned(own))
+                    .collect();
                 let config = Config {
                     timeline: Vec::new(),
                     ..Config::clone(&it.config)
@@ -167,7 +169,10 @@ mod tests {
             let mut random = ChaCha8Rng::seed_from_u64(seed);
             let mut entry = || {
                 let line = COMMANDS.choose(&mut random).unwrap();
-                format!("{{ at = '{}s', do = '{line}' }}", random.random_range(0..9) * 2)
+                format!(
+                    "{{ at = '{}s', do = '{line}' }}",
+                    random.random_range(0..9) * 2
+                )
             };
             let timeline = [entry(), entry(), entry()].join(",");
             let change = format!("timeline.{}={}", 1 + seed % 4, entry());

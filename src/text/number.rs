@@ -217,6 +217,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_rough_count_is_within_a_hundredth() {
+        let counts = [0, 499, 504, 55_797, 965_640, 2_138_220];
+        assert_eq!(counts.map(rough), [0, 499, 500, 56_000, 970_000, 2_140_000]);
+    }
+
+    #[test]
     fn bytes_carry_their_unit() {
         assert_eq!(bytes(512), "512 B");
         assert_eq!(bytes(16_384), "16.0 KiB");

@@ -181,7 +181,10 @@ impl Response {
     /// The commands of the actions, as far as they can be told from causes without a replay.
     pub(super) fn commands(run: &Session, faults: &[Fault]) -> Vec<Scheduled> {
         let actions = find::actions(run, faults, &[], &[]).into_iter();
-        actions.flat_map(|it| it.commands).map(|it| it.command).collect()
+        actions
+            .flat_map(|it| it.commands)
+            .map(|it| it.command)
+            .collect()
     }
 
     /// Whether a problem is only the rebalance after an action, whose credit includes that.
@@ -293,7 +296,11 @@ impl Replayer<'_> {
             lead: problems.first().map(TestedProblem::lead).or(leads.first()),
             symptoms: &symptoms,
         });
-        let total = scale.and_then(|it| it.effects([it.unaided, &actual]).first().copied());
+        let total = scale.and_then(|it| {
+            let total = *it.effects([it.unaided, &actual]).first()?;
+            let after = it.value(total.figure, &self.original_for(false));
+            Some(Effect { after, ..total })
+        });
         scale.and_then(|it| self.credit(&mut actions, it, total.map(|it| it.figure)));
         for problem in problems {
             charge_cause(&mut actions, problem);

@@ -184,8 +184,9 @@ impl Replayer<'_> {
         };
         let suspects = self.suspects(claims);
         let mut causes = Causes {
- is_coarse: self.copy.is_some(),
- ..Causes::default() };
+            is_coarse: self.copy.is_some(),
+            ..Causes::default()
+        };
         if suspects.is_empty() {
             causes.conclusion = Conclusion::NoFault;
             return (causes, claims.iter().map(unconfirmed).collect());

@@ -52,7 +52,7 @@ pub(super) struct CoarseCopy {
 
 impl CoarseCopy {
     /// Whether a coarse replay has a kind of harm by chance that the copy itself lacks.
-    pub(super) fn has_no_race_of(&self, replay: &ReplayOutcome) -> bool {
+    pub(super) fn lacks_race_of(&self, replay: &ReplayOutcome) -> bool {
         let mut races = replay.races.iter();
         races.any(|it| !self.outcome.races.contains(it))
     }
@@ -89,7 +89,11 @@ pub(super) fn scenario(variation: &Scenario, own: &Scenario) -> Option<Scenario>
     let config = scenario.config_mut();
     config.sample = config.sample.max(SAMPLE);
     let linger = LINGER.as_millis().to_string();
-    for (index, producer) in variation.config.producer_indices().zip(&variation.config.producers) {
+    for (index, producer) in variation
+        .config
+        .producer_indices()
+        .zip(&variation.config.producers)
+    {
         if producer.client.linger() < LINGER {
             let deploy = Deploy::of_setting(index, "linger.ms", &linger);
             deploy.apply_to_client(config, index).ok()?;
@@ -116,7 +120,9 @@ fn requests(config: &Config) -> impl PartialEq + use<> {
 fn has_fine_command(run: &Session) -> bool {
     let config = &run.scenario().config;
     let is_fine = |step: &Command| match step {
-        Command::Broker(_, BrokerFault::Slow(_)) | Command::Producer(_, ProducerFault::Crash) => true,
+        Command::Broker(_, BrokerFault::Slow(_)) | Command::Producer(_, ProducerFault::Crash) => {
+            true
+        }
         Command::SetBroker { changes, .. } => changes.iter().any(|it| it.0 == "num.io.threads"),
         _ => false,
     };
@@ -171,7 +177,16 @@ impl Replayer<'_> {
 
         let mut copy = self.coarse_copy()?;
         let [exact, coarse] = [&self.outcomes[0].1, &copy.outcome];
-        if std::env::var_os("KDBG").is_some() { eprintln!("DBG copy {:.2} {:?} {:?} {} {}", copy.run.events() as f64 / run.events() as f64, Harm::of(&exact.amounts).0, Harm::of(&coarse.amounts).0, exact.amount(lead.symptom), coarse.amount(lead.symptom)); }
+        if std::env::var_os("KDBG").is_some() {
+            eprintln!(
+                "DBG copy {:.2} {:?} {:?} {} {}",
+                copy.run.events() as f64 / run.events() as f64,
+                Harm::of(&exact.amounts).0,
+                Harm::of(&coarse.amounts).0,
+                exact.amount(lead.symptom),
+                coarse.amount(lead.symptom)
+            );
+        }
         let is_faithful = Harm::of(&exact.amounts).is_reproduced_by(Harm::of(&coarse.amounts), 0.0)
             && self.is_reproduced(lead.symptom, &copy)
             && copy.run.refusal_count() == run.refusal_count()
@@ -217,7 +232,10 @@ impl Replayer<'_> {
     fn agrees_after_faults(&mut self, copy: &mut CoarseCopy) -> Option<bool> {
         let run = self.run;
         let actions = Response::commands(run, &self.faults);
-        let faults = self.faults.iter().filter(|it| !actions.contains(&it.commands[0]));
+        let faults = self
+            .faults
+            .iter()
+            .filter(|it| !actions.contains(&it.commands[0]));
         let mut times: Vec<SimTime> = faults.map(|it| it.at).collect();
         times.dedup();
         if STRETCHES_MAX < times.len() {
@@ -241,7 +259,9 @@ impl Replayer<'_> {
             };
             let exact = stretch(&mut self.forks, run)?;
             let coarse = stretch(&mut copy.forks, &copy.run)?;
-            if std::env::var_os("KDBG").is_some() { eprintln!("DBG stretch {at} {:?} {:?}", exact.0, coarse.0); }
+            if std::env::var_os("KDBG").is_some() {
+                eprintln!("DBG stretch {at} {:?} {:?}", exact.0, coarse.0);
+            }
             if !exact.is_reproduced_by(coarse, slack) {
                 return Some(false);
             }
@@ -251,7 +271,11 @@ impl Replayer<'_> {
 
     /// Does `work` about a symptom. If the copy has not reproduced that, it stays untested.
     pub(super) fn about<T>(&mut self, symptom: Symptom, work: impl FnOnce(&mut Self) -> T) -> T {
-        if self.copy.as_ref().is_none_or(|it| self.is_reproduced(symptom, it)) {
+        if self
+            .copy
+            .as_ref()
+            .is_none_or(|it| self.is_reproduced(symptom, it))
+        {
             return work(self);
         }
         let copy = self.copy.take();
@@ -261,3 +285,6 @@ impl Replayer<'_> {
         result
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -155,7 +155,7 @@ impl Findings {
         Self::with(&mut exact, summary)
     }
 
-    fn with(replayer: &mut Replayer<'_>, summary: &RunSummary) -> Self {
+    pub(super) fn with(replayer: &mut Replayer<'_>, summary: &RunSummary) -> Self {
         let run = replayer.run;
         let mut examined = Vec::new();
         let mut findings = Self {
@@ -218,7 +218,7 @@ impl Findings {
         findings.is_coarse = replayer.copy.is_some();
         findings.replays = replayer.outcomes.len() - 1 + replayer.cut_off;
         findings.events = replayer.purse.spent;
-        findings.faults = std::mem::take(&mut replayer.faults);
+        findings.faults.clone_from(&replayer.faults);
         findings
     }
 
@@ -343,7 +343,9 @@ impl Replayer<'_> {
         self.purse.renew();
         let outlook = Outlook::of(self.run, self.triage, problems);
         let run = self.copy.as_ref().map_or(self.run, |it| &it.run);
-        let tested = outlook.clone().tested(run, self.triage, self.purse.available());
+        let tested = outlook
+            .clone()
+            .tested(run, self.triage, self.purse.available());
         if self.copy.is_some() && tested.has_race() {
             outlook
         } else {
@@ -498,10 +500,7 @@ impl Replayer<'_> {
             .run
             .proposals(lead, &faults::behind(&self.faults, lead));
         let is_fix = |it: &&Fix| it.can_be_replayed() && !it.is_counterfactual();
-        let fix = proposals
-            .iter()
-            .find(is_fix)
-            .filter(|_| tries_fix);
+        let fix = proposals.iter().find(is_fix).filter(|_| tries_fix);
         let fix = fix.map(|it| self.variation(&it.with_largest_buffers()));
         let limits = self.run.suspect_limits(lead);
         let relaxation = limits.first().map(|it| self.variation(&it.relaxation));
@@ -510,7 +509,10 @@ impl Replayer<'_> {
             .map(|it| (Variation::without(it, 0), Question::Harm));
         let others = relaxation.into_iter().chain(fix);
         self.purse.renew();
-        self.ask(root.into_iter().chain(others.map(|it| (it, Question::Everything))));
+        self.ask(
+            root.into_iter()
+                .chain(others.map(|it| (it, Question::Everything))),
+        );
 
         let examined = self.with_priority(Priority::Extra, |it| it.causes_of(finding));
         if examined.attributions[lead.index].is_confirmed {

@@ -16,11 +16,15 @@ use crate::insight::comparison::{Change, Measure};
 use crate::insight::diagnosis::triage::{Problem, ProblemHarm, Symptom};
 use crate::remedy::Approach;
 use crate::scenario::lesson;
+use crate::session::faults;
+use crate::sim::time::SimTime;
 
 /// The most proposals that are tried for one problem.
 const FIXES_MAX: usize = 8;
 /// The most times that a fix is extended by what its replay calls for.
 const EXTENSIONS_MAX: usize = 2;
+/// The factor by which any change of timing can raise the records that are completed.
+const THROUGHPUT_NOISE: f64 = 1.01;
 
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
@@ -204,6 +208,10 @@ impl Replayer<'_> {
                 }
             }
 
+            if self.waits_in_vain(harm, &trials[start..]) {
+                continue;
+            }
+
             // One setting can cancel another, as a larger buffer does a longer timeout.
             let failed = trials[start..]
                 .iter()
@@ -242,6 +250,20 @@ impl Replayer<'_> {
             }
         }
         distinct
+    }
+
+    /// Whether these trials only let records wait, and get no more of them past a fault that never
+    /// ends. No part of them would, and no other setting beside them.
+    fn waits_in_vain(&self, harm: &ProblemHarm, trials: &[Trial]) -> bool {
+        let causes = faults::behind(&self.faults, harm);
+        let never_ends = causes.iter().any(|it| it.is_in_force(SimTime::NEVER));
+        let is_vain = |it: &Trial| {
+            it.fix.approach() == Approach::Wait
+                && FixVerdict::Untested < it.verdict
+                && it.score.is_behind
+                && it.score.throughput < THROUGHPUT_NOISE
+        };
+        never_ends && trials.iter().all(is_vain)
     }
 
     /// Adds a remedy for the victims' worst remaining problem, such as the next limit that they

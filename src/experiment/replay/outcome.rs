@@ -195,7 +195,10 @@ impl ReplayOutcome {
 
     pub(super) fn amount(&self, symptom: Symptom) -> u64 {
         // A warning that holds at a recovery goes on holding.
-        let lasting = self.active.iter().filter(|&&it| symptom == Symptom::Warning(it));
+        let lasting = self
+            .active
+            .iter()
+            .filter(|&&it| symptom == Symptom::Warning(it));
         self.amounts.of(symptom) + lasting.count() as u64 * self.unplayed.as_seconds() as u64
     }
 

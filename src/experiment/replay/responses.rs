@@ -1,12 +1,12 @@
 //! Tries what an operator could have done early in an incident, or left undone. The remedy that
 //! leaves less harm leads, late records included.
 
+use super::Replayer;
 use super::actions::{Action, Credit, Response};
 use super::fixes::{FixVerdict, Trial};
 use super::play::Cutoff;
 use super::problem::TestedProblem;
 use super::toll::{Figure, Scale};
-use super::{Replayer};
 use crate::experiment::fix::Fix;
 use crate::experiment::fix::responses::{self, Moment};
 use crate::insight::comparison::Measure;
@@ -26,7 +26,9 @@ impl Replayer<'_> {
         let mut fix = responses::without(self.run, self.harmful(response));
         for tested in problems.iter_mut().take(self.fixed_problems) {
             let fix = fix.take();
-            self.about(tested.lead().symptom, |it| it.respond_to(tested, response, fix));
+            self.about(tested.lead().symptom, |it| {
+                it.respond_to(tested, response, fix)
+            });
         }
         if let Some(worst) = problems.first_mut().filter(|_| self.fixed_problems > 0) {
             self.spare_actions(worst, response);
@@ -48,7 +50,8 @@ impl Replayer<'_> {
         let actual = self.original();
         let scale = Scale::of_run(&actual, lead);
         let best = self.least_harmful(problem, fixes, scale)?;
-        best.is_final().then(|| scale.beyond(self.harm(&best, scale) / LEAD))
+        best.is_final()
+            .then(|| scale.beyond(self.harm(&best, scale) / LEAD))
     }
 
     /// A replay keeps the run's actions, which can spoil a fix. So the best fixes are also tried
@@ -157,8 +160,11 @@ impl Replayer<'_> {
         let Some(best) = self.least_harmful(&tested.problem, fixes.clone(), scale) else {
             // Otherwise a spent budget would read as if nothing could be done.
             if tested.trials.is_empty() && tested.advice.is_empty() {
-                let trials = fixes.into_iter().filter_map(|it| self.probe(&tested.problem, lead, it));
-                let untested = Vec::from_iter(trials.filter(|it| it.verdict == FixVerdict::Untested));
+                let trials = fixes
+                    .into_iter()
+                    .filter_map(|it| self.probe(&tested.problem, lead, it));
+                let untested =
+                    Vec::from_iter(trials.filter(|it| it.verdict == FixVerdict::Untested));
                 tested.trials = untested;
             }
             return;

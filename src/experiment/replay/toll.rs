@@ -230,7 +230,7 @@ impl<'a> Scale<'a> {
         (offered + self.shed(run)).saturating_sub(services.map(|it| it.delivery.delivered).sum())
     }
 
-    fn value(self, figure: Figure, run: &ReplayOutcome) -> f64 {
+    pub(super) fn value(self, figure: Figure, run: &ReplayOutcome) -> f64 {
         match figure {
             Figure::Missed => self.missed(run) as f64,
             Figure::Late if !run.toll.has_paced_load() => 0.0,

@@ -163,25 +163,23 @@ impl Ending {
     }
 }
 
-/// `steps` are those that have been applied.
+/// `steps` are those that have been applied, in time order.
 pub(crate) fn calm<'a>(
     simulation: &Simulation,
-    steps: impl Iterator<Item = (SimTime, &'a Command)> + Clone,
+    mut steps: impl DoubleEndedIterator<Item = (SimTime, &'a Command)> + Clone,
 ) -> Calm {
-    let changed = last_change(simulation, steps.clone().map(|(at, _)| at));
-    let commands = steps.filter(|(_, command)| {
-        !matches!(command, Command::SetRate { .. } | Command::RevertRate(_))
-    });
+    let now = simulation.now();
+    let last = steps.clone().map(|(at, _)| at).rfind(|&at| at < now);
+    let disturbance = steps
+        .rfind(|(_, command)| !matches!(command, Command::SetRate { .. } | Command::RevertRate(_)));
     Calm {
-        unchanged: simulation.now().since(changed),
-        undisturbed: simulation
-            .now()
-            .since(commands.map(|(at, _)| at).max().unwrap_or_default()),
+        unchanged: now.since(last_change(simulation, last)),
+        undisturbed: now.since(disturbance.map_or(SimTime::ZERO, |(at, _)| at)),
     }
 }
 
-/// When a command, a rate schedule or the start of a client last changed the run.
-fn last_change(simulation: &Simulation, commands: impl Iterator<Item = SimTime>) -> SimTime {
+/// When the last `command`, a rate schedule or the start of a client last changed the run.
+fn last_change(simulation: &Simulation, command: Option<SimTime>) -> SimTime {
     let config = simulation.config();
     let loads = config.producers.iter().flat_map(|it| &it.loads);
     loads
@@ -189,7 +187,7 @@ fn last_change(simulation: &Simulation, commands: impl Iterator<Item = SimTime>)
         .flat_map(|it| [it.from, it.from + it.ramp])
         .chain(config.producers.iter().map(|it| it.start))
         .chain(config.consumers.iter().map(|it| it.start))
-        .chain(commands)
+        .chain(command)
         .filter(|&at| at < simulation.now())
         .max()
         .unwrap_or_default()

@@ -274,7 +274,8 @@ fn conclusion(story: &Story) -> String {
         Some(Remedy::RollBack) => "The fix is to undo the change.",
         Some(remedy) => remedy.advice(),
         None if has_price => "No setting that was tried prevents this without other harm.",
-        None => "No setting is known to prevent this.",
+        None if problem.trials.is_empty() => "kdrill has no remedy to try for this.",
+        None => "No setting that was tried prevents this.",
     };
     text.to_owned()
 }

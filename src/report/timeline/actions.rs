@@ -106,10 +106,13 @@ fn phrase(effect: &Effect, all: &[Effect]) -> String {
         (Figure::LackingReplicas, true) => format!("restored {}", count(size, "replica")),
         (Figure::LackingReplicas, false) => format!("left {} out of sync", count(size, "replica")),
         (Figure::Problem(symptom), _) => {
-            let [before, after] = [effect.before, effect.after]
-                .map(|it| harms::value(symptom, it as u64));
+            let [before, after] =
+                [effect.before, effect.after].map(|it| harms::value(symptom, it as u64));
             let about = if effect.is_coarse { number::ABOUT } else { "" };
-            format!("{}: {about}{after} instead of {before}", harms::name(symptom))
+            format!(
+                "{}: {about}{after} instead of {before}",
+                harms::name(symptom)
+            )
         }
     }
 }
@@ -133,7 +136,7 @@ fn bounded(effect: &Effect, count: u64) -> String {
 pub(in crate::report) fn without_response(response: &Response) -> Option<String> {
     let total = response.total?;
     let unaided = bounded(&total, total.before.round() as u64);
-    let actual = figure(&total, total.after.round() as u64);
+    let actual = number::count(total.after.round() as u64);
     let outcome = match total.figure {
         Figure::Missed if response.shed > 0 => format!(
             "the run would have missed {unaided} records instead of {actual}, of which {} were shed",

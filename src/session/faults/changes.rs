@@ -67,7 +67,8 @@ impl Session {
         });
         let progress = [self.given, self.refusal_count(), resolved.count()];
         let mut known = self.fault_changes.of(&self.spec);
-        known.take_if(|it| it.work.0 != progress || self.is_live() || self.has_typed_at(self.now()));
+        known
+            .take_if(|it| it.work.0 != progress || self.is_live() || self.has_typed_at(self.now()));
         let known = known.get_or_insert_with(|| {
             let mut faults = self.faults_until(SimTime::NEVER);
             faults.retain(|it| !self.has_refused(&it.commands[0]));

@@ -2,7 +2,6 @@
 //! fault may come only then, and seeds do not vary the instant of a constant load or a heartbeat.
 
 use super::Session;
-use crate::session::fork::Forks;
 use crate::compact::push_new;
 use crate::insight::verdict::expect::judge::Outcome;
 use crate::insight::verdict::expect::judge::exposure::Shift;
@@ -11,6 +10,7 @@ use crate::os::interrupt::Interrupted;
 use crate::os::task::{Task, cores};
 use crate::rehearsal::log::Scheduled;
 use crate::scenario::continued::moment;
+use crate::session::fork::Forks;
 use crate::sim::command::operation::Operation;
 use crate::sim::time::{SimSpan, SimTime};
 

@@ -161,7 +161,11 @@ impl Deploy {
         }
     }
 
-    pub(crate) fn apply_to_client(&self, config: &mut Config, index: ProducerIndex) -> Result<(), String> {
+    pub(crate) fn apply_to_client(
+        &self,
+        config: &mut Config,
+        index: ProducerIndex,
+    ) -> Result<(), String> {
         let producer = &mut config.producers[index.index()];
         self.change(producer.client.component(), &mut producer.given);
         let client = match &producer.client {

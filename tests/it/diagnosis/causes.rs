@@ -7,6 +7,7 @@ mod bottlenecks;
 mod decoys;
 pub mod generated;
 mod independent;
+mod large;
 mod library;
 mod remedies;
 mod replays;

@@ -11,7 +11,9 @@ use crate::experiment::fix::size::{FIRST_STEP, Rate};
 use crate::experiment::replay::Replayer;
 use crate::experiment::replay::play::Cutoff;
 use crate::insight::comparison::Measure;
-use crate::insight::diagnosis::triage::{Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart};
+use crate::insight::diagnosis::triage::{
+    Amounts, Class, Problem, ProblemHarm, Symptom, SymptomPart,
+};
 use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::observation::names;
 use crate::session::Session;
@@ -187,7 +189,9 @@ impl Search<'_, '_> {
     /// The trial of a smaller fix, if that is enough.
     fn enough(&mut self, fix: Fix) -> Option<Trial> {
         let (problem, harm, cutoff) = (self.problem, self.harm, self.cutoff());
-        let trial = self.replayer.with_cutoff(cutoff, |it| it.probe(problem, harm, fix))?;
+        let trial = self
+            .replayer
+            .with_cutoff(cutoff, |it| it.probe(problem, harm, fix))?;
         trial
             .is_as_good_as(&self.larger, self.harm)
             .then_some(trial)
@@ -197,14 +201,19 @@ impl Search<'_, '_> {
     /// `None` if a limit of the user's decides, or other problems have the same symptom.
     fn cutoff(&self) -> Option<Cutoff> {
         let (symptom, amount) = (self.harm.symptom, self.harm.amount);
-        if self.harm.main().fails_expectation() || amount < self.replayer.triage.amounts.of(symptom) {
+        if self.harm.main().fails_expectation() || amount < self.replayer.triage.amounts.of(symptom)
+        {
             return None;
         }
         let is_lag = symptom.measure() == Some(Measure::PeakLag);
         let cured = if is_lag { LAG_CURED } else { CURED };
         let most = cured.max(NOISE * self.larger.score.left as f64 / 1e3);
         let victims = producers(self.harm);
-        let longest = self.replayer.triage.amounts.longest_delay(symptom, &victims);
+        let longest = self
+            .replayer
+            .triage
+            .amounts
+            .longest_delay(symptom, &victims);
         let share = move |records: f64| (records / amount.max(1) as f64).min(1.0);
 
         Some(Arc::new(move |replay: &Session| {

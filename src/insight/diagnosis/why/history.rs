@@ -45,7 +45,9 @@ pub(super) struct Applied {
 
 impl Insight {
     /// The latest applied commands with their times, oldest first.
-    pub(crate) fn applied_commands(&self) -> impl Iterator<Item = (SimTime, &Command)> + Clone {
+    pub(crate) fn applied_commands(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = (SimTime, &Command)> + Clone {
         self.history.steps().map(|it| (it.at, &it.step))
     }
 

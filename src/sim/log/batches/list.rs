@@ -22,6 +22,8 @@ pub(super) struct BatchList {
     recent: VecDeque<LogBatch>,
     /// All but the first have [`CHUNK`] batches.
     older: VecDeque<Arc<Packed>>,
+    /// The arguments of the last [`BatchList::trim`] that had to unpack a chunk.
+    trimmed: Option<(usize, u64)>,
 }
 
 impl BatchList {
@@ -57,6 +59,7 @@ impl BatchList {
 
     pub(super) fn pop(&mut self) -> Option<LogBatch> {
         let last = self.recent.pop_back();
+        self.trimmed = None;
         self.refill();
         last
     }
@@ -81,17 +84,18 @@ impl BatchList {
     /// `keep` are left.
     #[inline]
     pub(super) fn trim(&mut self, keep: usize, offset: u64) {
-        let Some(first) = self.older.front() else {
+        if self.older.is_empty() {
             while self.recent.len() > keep && self.recent[keep - 1].end_offset() <= offset {
                 self.recent.pop_front();
             }
             return;
-        };
-        // A chunk's last batch is enough to decide while the replica stays down.
-        if first.len <= keep && offset < first.end_offset {
+        }
+        // The offset does not move while a replica stays down.
+        if self.trimmed == Some((keep, offset)) {
             return;
         }
         let below = self.count_up_to(offset);
+        self.trimmed = (below < self.len()).then_some((keep, offset));
         self.remove_first((below + 1).min(self.len()).saturating_sub(keep));
     }
 

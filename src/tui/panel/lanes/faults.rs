@@ -44,12 +44,13 @@ fn columns_of(change: &Change, columns: Columns) -> Range<u16> {
 pub(super) fn lane(scene: &Scene<'_>, space: Space, height: u16) -> Lane {
     let theme = scene.theme();
     let mut rows: Vec<Vec<(Range<u16>, &Change)>> = vec![Vec::new(); height.into()];
+    let mut ends = vec![0; rows.len()];
     for change in scene.changes() {
         let span = columns_of(change, space.columns);
-        let end = |row: &Vec<(Range<u16>, _)>| row.iter().map(|it| it.0.end).max().unwrap_or(0);
-        let free = rows.iter().position(|row| end(row) <= span.start);
-        let row = free.or_else(|| (0..rows.len()).min_by_key(|&it| end(&rows[it])));
+        let free = ends.iter().position(|&end| end <= span.start);
+        let row = free.or_else(|| (0..ends.len()).min_by_key(|&it| ends[it]));
         if let Some(row) = row.filter(|_| !span.is_empty()) {
+            ends[row] = span.end.max(ends[row]);
             rows[row].push((span, change));
         }
     }
