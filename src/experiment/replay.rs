@@ -11,6 +11,7 @@ mod budget;
 pub(crate) mod causes;
 pub(crate) mod chains;
 mod coarse;
+mod examine;
 pub(crate) mod findings;
 pub(crate) mod fixes;
 mod lookahead;
@@ -258,22 +259,6 @@ impl<'a> Replayer<'a> {
             return;
         };
         self.purse.charge(events);
-        if std::env::var_os("KDBG").is_some() {
-            eprintln!(
-                "DBG {:.2} {:?} w{} s{} {:?} {}",
-                events as f64 / self.run.events() as f64,
-                variation.omitted,
-                variation.withheld.len(),
-                variation.seed,
-                variation.overrides,
-                match &ended {
-                    Ended::Answered(it, p) =>
-                        format!("coarse={} paused={}", it.is_coarse, p.is_some()),
-                    Ended::CutOff => "cut".to_owned(),
-                    _ => "unfinished".to_owned(),
-                }
-            );
-        }
         match ended {
             Ended::Answered(outcome, paused) => {
                 if let Some(copy) = &mut self.copy

@@ -109,7 +109,7 @@ impl Script {
             }
             // A saved session has its user's idle time, which the recording shortens.
             if let (Some(Action::Wait(span)), None) = (actions[known..].last(), &header) {
-                waited = waited + *span;
+                waited += *span;
                 if WAITS_MAX < waited {
                     let text =
                         "the waits up to here exceed 2.5 hours, which is the longest recording";

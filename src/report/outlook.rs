@@ -39,7 +39,7 @@ fn forecast(outlook: &Outlook, session: &Session) -> Vec<String> {
     let continuation = outlook.continuation.as_ref();
     let Some(continuation) = continuation.filter(|_| !outlook.faults.is_empty()) else {
         let untested = in_force(&outlook.faults, session.clock())
-            .map(|it| format!("{it}, with an untested effect"));
+            .map(|it| format!("{it}, with its later effect untested"));
         return untested.into_iter().collect();
     };
 

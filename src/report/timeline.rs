@@ -216,6 +216,17 @@ fn distinct(mut rows: Vec<Row>) -> Vec<Row> {
     distinct
 }
 
+/// What the replays say about a fault beside the cause of the worst problem, unless they clear it.
+fn role_of(fault: &Fault, findings: &Findings) -> Option<&'static str> {
+    let causes = &findings.problems.first()?.causes;
+    let index = findings.faults.iter().position(|it| it == fault)?;
+    if causes.effects.iter().any(|it| it.0 == index) {
+        Some("adds to the harm")
+    } else {
+        causes.untested.contains(&index).then_some("untested")
+    }
+}
+
 /// The commands that have no row yet, but that a reader needs: those with a note, those that end a
 /// cause, and the faults beside a response.
 fn others(run: &Session, findings: &Findings, causes: &[&Fault], rows: &[Row]) -> Vec<Row> {
@@ -233,7 +244,12 @@ fn others(run: &Session, findings: &Findings, causes: &[&Fault], rows: &[Row]) -
         if run.now() < command.at || run.is_live() || has_row || response.has(command) {
             return None;
         }
-        let row = Row::of_command(it, Kind::Step);
+        let row = Row {
+            verdict: fault
+                .and_then(|it| role_of(it, findings))
+                .map(str::to_owned),
+            ..Row::of_command(it, Kind::Step)
+        };
         let mut entry = it.entry.iter();
         if entry.any(|it| it.note.is_some() || it.role == Some(Role::Cause)) {
             return Some(row);

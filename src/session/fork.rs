@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use super::snapshot::Snapshots;
 use super::spec::RunSpec;
 use super::{Memory, Session};
 use crate::os::interrupt::Interrupted;
@@ -42,12 +43,7 @@ impl Forks {
         let kept = self.kept.iter().filter(|it| it.now() <= stop);
         let mut fork = match kept.max_by_key(|it| it.now()) {
             Some(kept) if snapshot <= Some(kept.now()) => kept.clone(),
-            _ if snapshot > Some(SimTime::ZERO) => {
-                let mut copy = run.clone();
-                copy.restore_before(stop);
-                copy
-            }
-            _ => run.rerun(),
+            _ => run.snapshot_before(at),
         };
         fork.reduce_to_replay();
 
@@ -117,6 +113,19 @@ fn first_difference(lists: &[Vec<(SimTime, &Operation)>; 2]) -> SimTime {
 }
 
 impl Session {
+    /// This run at its last snapshot before `at`, or else at time zero. It keeps no snapshots.
+    pub(super) fn snapshot_before(&self, at: SimTime) -> Self {
+        let stop = at - SimSpan::from_nanos(1);
+        let snapshot = self.snapshots.before(stop);
+        if snapshot.is_none_or(|it| it.simulation.now() == SimTime::ZERO) {
+            return self.rerun();
+        }
+        let mut copy = self.clone();
+        copy.restore_before(stop);
+        copy.snapshots = Snapshots::new(Memory::ForwardsOnly);
+        copy
+    }
+
     /// Goes on as `spec`, which has had the same commands so far. All later commands are submitted
     /// again, so that those of one instant have the order of its timeline.
     fn continue_as(&mut self, spec: RunSpec) {
@@ -195,7 +204,8 @@ mod tests {
             for spec in [omitting, run.spec_for(other)] {
                 let fork = forks.open(&run, spec.clone()).unwrap();
                 forked += u32::from(SimTime::ZERO < fork.now());
-                let [fork, whole] = [fork, Session::start(spec, Memory::ForwardsOnly)].map(played);
+                let fork = played(fork);
+                let whole = played(Session::start(spec, Memory::ForwardsOnly));
                 assert_eq!(fork.digest(), whole.digest(), "seed {seed}");
                 let findings = |it: &Session| format!("{:?}", it.run_summary().triage.findings);
                 assert_eq!(findings(&fork), findings(&whole), "seed {seed}");

@@ -7,6 +7,7 @@ use super::spec::RunSpec;
 use super::{Memory, Session};
 use crate::insight::Insight;
 use crate::os::interrupt::Interrupted;
+use crate::rehearsal::log::Scheduled;
 use crate::rehearsal::playbook::{Playbook, Purpose};
 use crate::rehearsal::{Mode, Rehearsal};
 use crate::scenario::Scenario;
@@ -42,15 +43,17 @@ impl Session {
         self.spec.maintenance
     }
 
+    /// The commands that have these log indexes.
+    pub(super) fn commands_of(&self, entries: impl Iterator<Item = usize>) -> Vec<Scheduled> {
+        let logged = self.command_log().entries();
+        let entries = entries.filter_map(|it| logged.get(it));
+        entries.flat_map(|it| it.scheduled.clone()).collect()
+    }
+
     /// This run at time zero, without the commands that have these log indexes.
     pub(crate) fn rerun_without(&self, entries: impl Iterator<Item = usize>) -> Self {
-        let logged = self.command_log().entries();
-        let commands: Vec<_> = entries
-            .filter_map(|it| logged.get(it))
-            .flat_map(|it| it.scheduled.clone())
-            .collect();
         let mut replay = self.rerun();
-        replay.omit(&commands);
+        replay.omit(&self.commands_of(entries));
         replay
     }
 

@@ -297,7 +297,12 @@ impl Replayer<'_> {
             symptoms: &symptoms,
         });
         let total = scale.and_then(|it| {
-            let total = *it.effects([it.unaided, &actual]).first()?;
+            // Records that never arrive cause no lag either.
+            let effects = it.effects([it.unaided, &actual]);
+            let saved = effects
+                .iter()
+                .find(|it| it.figure == Figure::Missed && it.is_gain());
+            let total = *saved.or(effects.first())?;
             let after = it.value(total.figure, &self.original_for(false));
             Some(Effect { after, ..total })
         });

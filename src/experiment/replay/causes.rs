@@ -16,10 +16,12 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(super) const SEEDS_MAX: u64 = 3;
 /// Below this, the harmed records may be only a batch or two, so more seeds are tried.
 pub(super) const RECORDS_FEW: u64 = 100;
+/// No seed changes the harm of a stall or an outage by a tenth and by this many records.
+const RECORDS_MANY: u64 = 10_000;
 /// The fewest faults outside any causal chain that are tested as a group.
 const GROUP_MIN: usize = 3;
 /// A change of less than 1/N is negligible.
-const PARTS: u64 = 10;
+pub(super) const PARTS: u64 = 10;
 
 /// A share of a symptom, and the fault at which its causal chain ends.
 pub(super) struct Claim {
@@ -309,7 +311,8 @@ impl Experiment<'_, '_> {
             return Some(true);
         }
         let Some(noise) = self.replayer.noise(self.symptom) else {
-            return (claimed > 0).then_some(2 * saved >= claimed);
+            let is_clear = RECORDS_MANY <= saved && !self.symptom.is_left_to_chance();
+            return (claimed > 0 || is_clear).then_some(2 * saved >= claimed);
         };
         if !noise.is_exceeded_by(amount) {
             return Some(false);

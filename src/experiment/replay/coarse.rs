@@ -66,8 +66,13 @@ impl ReplayOutcome {
             M::Latency | M::InstanceLatency | M::BacklogWait => {
                 LINGER.as_seconds() <= SYMPTOM_TOLERANCE * value
             }
-            M::BufferFull | M::Blocked | M::SendBlocked | M::Pending => false,
-            M::Requests | M::Written | M::OutOfOrder => false,
+            M::BufferFull
+            | M::Blocked
+            | M::SendBlocked
+            | M::Pending
+            | M::Requests
+            | M::Written
+            | M::OutOfOrder => false,
             _ => !RACES.contains(&measure),
         };
         self.is_coarse = true;
@@ -135,7 +140,7 @@ fn has_fine_command(run: &Session) -> bool {
         };
         let deploys = given.command.operation.client_changes();
         run.resolved_commands(&given.command).iter().any(is_fine)
-            || deploys.iter().any(|it| changes_requests(it))
+            || deploys.iter().any(changes_requests)
     })
 }
 
@@ -177,16 +182,6 @@ impl Replayer<'_> {
 
         let mut copy = self.coarse_copy()?;
         let [exact, coarse] = [&self.outcomes[0].1, &copy.outcome];
-        if std::env::var_os("KDBG").is_some() {
-            eprintln!(
-                "DBG copy {:.2} {:?} {:?} {} {}",
-                copy.run.events() as f64 / run.events() as f64,
-                Harm::of(&exact.amounts).0,
-                Harm::of(&coarse.amounts).0,
-                exact.amount(lead.symptom),
-                coarse.amount(lead.symptom)
-            );
-        }
         let is_faithful = Harm::of(&exact.amounts).is_reproduced_by(Harm::of(&coarse.amounts), 0.0)
             && self.is_reproduced(lead.symptom, &copy)
             && copy.run.refusal_count() == run.refusal_count()
@@ -250,7 +245,8 @@ impl Replayer<'_> {
             let mut stretch = |forks: &mut Forks, run: &Session| {
                 let harm = |it: &Session| Harm::of(&Amounts::new(it.simulation(), it.insight())).0;
                 let mut fork = forks.before(run, at).ok()?;
-                let (before, events) = (harm(&fork), fork.events());
+                let before = harm(&fork);
+                let events = fork.events();
                 fork.omit(&later);
                 fork.run_to(ACTIVITY, run.now().min(at + STRETCH)).ok()?;
                 self.purse.charge(fork.events() - events);
@@ -259,9 +255,6 @@ impl Replayer<'_> {
             };
             let exact = stretch(&mut self.forks, run)?;
             let coarse = stretch(&mut copy.forks, &copy.run)?;
-            if std::env::var_os("KDBG").is_some() {
-                eprintln!("DBG stretch {at} {:?} {:?}", exact.0, coarse.0);
-            }
             if !exact.is_reproduced_by(coarse, slack) {
                 return Some(false);
             }
@@ -281,7 +274,8 @@ impl Replayer<'_> {
         let copy = self.copy.take();
         let budget = std::mem::replace(&mut self.purse.budget, Budget::NONE);
         let result = work(self);
-        (self.copy, self.purse.budget) = (copy, budget);
+        self.copy = copy;
+        self.purse.budget = budget;
         result
     }
 }

@@ -3,6 +3,7 @@
 //!
 //! Invariant: the outlook changes no measurement and no verdict of the run itself.
 
+use super::Replayer;
 use super::budget::LARGE_EVENTS;
 use super::problem::TestedProblem;
 use crate::insight::diagnosis::triage::{Class, Problem, ProblemHarm, Symptom, Triage};
@@ -69,7 +70,7 @@ impl Outlook {
     }
 
     /// Whether the continued run has harm that depends on the timing of its requests.
-    pub(super) fn has_race(&self) -> bool {
+    fn has_race(&self) -> bool {
         let mut problems = self.continuation.iter().flat_map(|it| &it.problems);
         problems.any(|it| it.harms.iter().any(ProblemHarm::depends_on_timing))
     }
@@ -80,7 +81,7 @@ impl Outlook {
 
     /// Continues the run until its first new harm, if that is expected to take at most
     /// `events_max`.
-    pub(super) fn tested(mut self, run: &Session, triage: &Triage, events_max: u64) -> Self {
+    fn tested(mut self, run: &Session, triage: &Triage, events_max: u64) -> Self {
         let span = horizon(run.simulation().config());
         let events_max = events_max.min(LARGE_EVENTS.max(run.events()));
         let expected = run.events() as f64 * span.as_seconds() / run.now().as_seconds();
@@ -98,6 +99,23 @@ impl Outlook {
         let is_cut_short = ended.is_err() || (is_spent(&copy) && continuation.problems.is_empty());
         self.continuation = (!is_cut_short).then_some(continuation);
         self
+    }
+}
+
+impl Replayer<'_> {
+    /// A coarse copy cannot tell the result of a race.
+    pub(super) fn outlook(&mut self, problems: &[TestedProblem]) -> Outlook {
+        self.purse.renew();
+        let outlook = Outlook::of(self.run, self.triage, problems);
+        let run = self.copy.as_ref().map_or(self.run, |it| &it.run);
+        let tested = outlook
+            .clone()
+            .tested(run, self.triage, self.purse.available());
+        if self.copy.is_some() && tested.has_race() {
+            outlook
+        } else {
+            tested
+        }
     }
 }
 

@@ -1,9 +1,9 @@
 //! One problem after its replays: its corrected cause, and the trials of its fixes.
 
 use super::bottleneck::Bottleneck;
-use super::causes::{Causes, Conclusion};
+use super::causes::{self, Causes, Conclusion};
 use super::chains::Explained;
-use super::findings::Examined;
+use super::examine::Examined;
 use super::fixes::{FixVerdict, Trial};
 use super::{Replayer, Variation};
 use crate::compact::push_new;
@@ -29,6 +29,8 @@ pub(crate) struct TestedProblem {
     pub(crate) faults: Vec<Fault>,
     /// Whether the first of them is a deploy that does the harm without its settings too.
     pub(crate) is_restart: bool,
+    /// Whether much of its harm remains without the first of them.
+    pub(crate) has_other_cause: bool,
     pub(crate) bottleneck: Bottleneck,
     /// The best first.
     pub(crate) trials: Vec<Trial>,
@@ -162,11 +164,30 @@ impl Replayer<'_> {
             problem,
             causes,
             is_restart: false,
+            has_other_cause: false,
             bottleneck: Bottleneck::Untested,
             trials: Vec::new(),
             advice: Vec::new(),
             counterfactual: None,
         }
+    }
+
+    /// Whether the replay without a problem's fault leaves a notable part of a harm that has more
+    /// records than the one which describes the problem.
+    pub(super) fn has_other_cause(&self, tested: &TestedProblem) -> bool {
+        let fault = tested.explained.attribution.fault;
+        let without = fault.and_then(|it| self.known_harm(&Variation::without(it, 0)));
+        let original = self.original();
+        let is_of_records = |it: &&ProblemHarm| {
+            matches!(it.symptom, Symptom::Records(_)) || Symptom::STALLS.contains(&it.symptom)
+        };
+        let mut harms = tested.problem.harms.iter().filter(is_of_records);
+        without.is_some_and(|without| {
+            harms.any(|it| {
+                tested.lead().amount < it.amount
+                    && it.amount <= causes::PARTS * without.remainder(it, &original)
+            })
+        })
     }
 
     /// Replaces the limit that a problem's chains name by the one that replays find.

@@ -41,7 +41,9 @@ impl Recovery {
     }
 
     pub(super) fn is_final(self, replay: &Session) -> bool {
-        let (simulation, insight, now) = (replay.simulation(), replay.insight(), replay.now());
+        let simulation = replay.simulation();
+        let insight = replay.insight();
+        let now = replay.now();
         let producers = simulation.exact_producers().map(Subject::Producer);
         let groups = simulation.config().group_indices().map(Subject::Group);
         let is_quiet = |client| {

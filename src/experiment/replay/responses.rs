@@ -27,7 +27,7 @@ impl Replayer<'_> {
         for tested in problems.iter_mut().take(self.fixed_problems) {
             let fix = fix.take();
             self.about(tested.lead().symptom, |it| {
-                it.respond_to(tested, response, fix)
+                it.respond_to(tested, response, fix);
             });
         }
         if let Some(worst) = problems.first_mut().filter(|_| self.fixed_problems > 0) {
@@ -163,9 +163,8 @@ impl Replayer<'_> {
                 let trials = fixes
                     .into_iter()
                     .filter_map(|it| self.probe(&tested.problem, lead, it));
-                let untested =
-                    Vec::from_iter(trials.filter(|it| it.verdict == FixVerdict::Untested));
-                tested.trials = untested;
+                let untested = trials.filter(|it| it.verdict == FixVerdict::Untested);
+                tested.trials = untested.collect();
             }
             return;
         };

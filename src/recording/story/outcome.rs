@@ -274,7 +274,7 @@ fn conclusion(story: &Story) -> String {
         Some(Remedy::RollBack) => "The fix is to undo the change.",
         Some(remedy) => remedy.advice(),
         None if has_price => "No setting that was tried prevents this without other harm.",
-        None if problem.trials.is_empty() => "kdrill has no remedy to try for this.",
+        None if problem.trials.is_empty() => "kdrill has no setting to try for this.",
         None => "No setting that was tried prevents this.",
     };
     text.to_owned()

@@ -428,7 +428,8 @@ impl<'a> Story<'a> {
             .first()
             .map_or(&[][..], |it| &it.faults);
         let is_lesser = !main.is_empty() && main.iter().all(|it| response.has(&it.commands[0]));
-        if causes > 1 || has_other || is_lesser {
+        let is_partial = self.tested.is_some_and(|it| it.has_other_cause);
+        if causes > 1 || has_other || is_lesser || is_partial {
             "a"
         } else {
             "the"

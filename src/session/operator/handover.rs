@@ -133,10 +133,19 @@ impl Session {
         Some(Proof::ObstructsGoal(goal.to_owned()))
     }
 
+    /// A trial without the commands of these log indexes, from before the first of them.
+    fn trial_without(&self, entries: &[usize]) -> Self {
+        let commands = self.commands_of(entries.iter().copied());
+        let first = commands.iter().map(|it| it.at).min();
+        let mut trial = self.snapshot_before(first.unwrap_or_default().min(self.now()));
+        trial.omit(&commands);
+        trial.reduce_to_trial();
+        trial
+    }
+
     /// The run up to now without the commands of these log indexes, unless it is interrupted.
     fn replay_without(&self, entries: &[usize]) -> Option<Self> {
-        let mut replay = self.rerun_without(entries.iter().copied());
-        replay.reduce_to_trial();
+        let mut replay = self.trial_without(entries);
         replay.run_to(TESTING, self.now()).ok()?;
         Some(replay)
     }
@@ -179,8 +188,7 @@ impl Session {
 
     /// Whether a replay shows no need for these commands. An interrupted one shows none.
     fn is_needless(&self, entries: &[usize], latest: SimTime) -> bool {
-        let mut replay = self.rerun_without(entries.iter().copied());
-        replay.reduce_to_trial();
+        let replay = self.trial_without(entries);
         self.is_no_better_than(replay, latest).unwrap_or(true)
     }
 

@@ -20,8 +20,8 @@ const INCIDENTS: [[&str; 2]; 7] = [
     ["link cut app *", "link heal app *"],
     ["link refuse app 1", "link heal app 1"],
     [
-        "topic config orders min.insync.replicas=4",
-        "topic config orders min.insync.replicas=2",
+        "topic config orders max.message.bytes=100",
+        "topic config orders max.message.bytes=1048588",
     ],
     ["consumer pause readers", "consumer restart readers"],
     // The restarted broker leads again after five minutes.

@@ -188,7 +188,8 @@ struct Search<'a, 'run> {
 impl Search<'_, '_> {
     /// The trial of a smaller fix, if that is enough.
     fn enough(&mut self, fix: Fix) -> Option<Trial> {
-        let (problem, harm, cutoff) = (self.problem, self.harm, self.cutoff());
+        let Self { problem, harm, .. } = *self;
+        let cutoff = self.cutoff();
         let trial = self
             .replayer
             .with_cutoff(cutoff, |it| it.probe(problem, harm, fix))?;
@@ -200,7 +201,9 @@ impl Search<'_, '_> {
     /// Ends the replay of a smaller fix once it has left more of the harm than the larger one.
     /// `None` if a limit of the user's decides, or other problems have the same symptom.
     fn cutoff(&self) -> Option<Cutoff> {
-        let (symptom, amount) = (self.harm.symptom, self.harm.amount);
+        let ProblemHarm {
+            symptom, amount, ..
+        } = *self.harm;
         if self.harm.main().fails_expectation() || amount < self.replayer.triage.amounts.of(symptom)
         {
             return None;
@@ -217,7 +220,8 @@ impl Search<'_, '_> {
         let share = move |records: f64| (records / amount.max(1) as f64).min(1.0);
 
         Some(Arc::new(move |replay: &Session| {
-            let (simulation, insight) = (replay.simulation(), replay.insight());
+            let simulation = replay.simulation();
+            let insight = replay.insight();
             if symptom != Symptom::Late {
                 return most < share(symptom.lower_bound(simulation, insight) as f64);
             }

@@ -313,10 +313,11 @@ fn the_budget_bounds_the_replays_and_changes_no_verdict() {
     let all = run("unlimited");
     let none = run("0");
     let events = all["replays"]["events"].as_u64().expect("a count");
-    // That covers one of the replays, which are of similar lengths.
-    let budget = events * 3 / (2 * all["replays"]["count"].as_u64().expect("a count"));
+    // That covers each replay, but not all of them.
+    let budget = events - 1;
     let some = run(&budget.to_string());
-    assert_eq!(some["replays"]["count"], 1);
+    let [fewer, most] = [&some, &all].map(|it| it["replays"]["count"].as_u64());
+    assert!(Some(0) < fewer && fewer < most, "{fewer:?} of {most:?}");
     assert_eq!(none["replays"]["count"], 0);
     assert!(some["replays"]["events"].as_u64() <= Some(budget));
     assert_eq!(run("unlimited"), all);

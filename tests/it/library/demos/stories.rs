@@ -146,7 +146,12 @@ fn a_fault_that_no_setting_prevents_is_played_once_and_a_long_healthy_end_is_lef
     let recording = record(&folder, "own.toml --fix");
     assert_tells(
         &recording,
-        &["is paused", "falls behind", "caught up", "No setting"],
+        &[
+            "is paused",
+            "falls behind",
+            "caught up",
+            "no setting to try",
+        ],
     );
 
     let last = last_screen(&recording);
