@@ -16,7 +16,7 @@ use crate::sim::time::{SimSpan, SimTime};
 pub(super) const SEEDS_MAX: u64 = 3;
 /// Below this, the harmed records may be only a batch or two, so more seeds are tried.
 pub(super) const RECORDS_FEW: u64 = 100;
-/// No seed changes the harm of a stall or an outage by a tenth and by this many records.
+/// If the budget covers no other seed, a difference must have this many records to be an effect.
 const RECORDS_MANY: u64 = 10_000;
 /// The fewest faults outside any causal chain that are tested as a group.
 const GROUP_MIN: usize = 3;

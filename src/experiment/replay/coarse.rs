@@ -21,7 +21,7 @@ use crate::session::fork::Forks;
 use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::command::deploy::Deploy;
-use crate::sim::command::{BrokerFault, Command, ProducerFault};
+use crate::sim::command::{BrokerFault, Command};
 use crate::sim::config::{Config, ProducerConfig};
 use crate::sim::time::{SimSpan, SimTime};
 
@@ -51,21 +51,24 @@ pub(super) struct CoarseCopy {
 }
 
 impl CoarseCopy {
-    /// Whether a coarse replay has a kind of harm by chance that the copy itself lacks.
+    /// Whether a coarse replay has over twice the copy's own harm of a kind that is left to chance.
     pub(super) fn lacks_race_of(&self, replay: &ReplayOutcome) -> bool {
-        let mut races = replay.races.iter();
-        races.any(|it| !self.outcome.races.contains(it))
+        let mut races = self.outcome.races.into_iter().zip(replay.races);
+        races.any(|(own, replayed)| 2 * own < replayed)
     }
 }
 
 impl ReplayOutcome {
-    /// Forgets what a coarse copy cannot tell.
-    pub(super) fn coarsen(&mut self) {
+    /// Forgets what a coarse copy cannot tell. It has run until `end`.
+    pub(super) fn coarsen(&mut self, end: SimTime) {
         use Measure as M;
+        // A process that ends abandons the records that linger in it.
+        let has_abandoned = self.shift(end) < self.amounts.total(M::Abandoned) as f64;
         let is_told = |measure, value: f64| match measure {
             M::Latency | M::InstanceLatency | M::BacklogWait => {
                 LINGER.as_seconds() <= SYMPTOM_TOLERANCE * value
             }
+            M::Abandoned => has_abandoned,
             M::BufferFull
             | M::Blocked
             | M::SendBlocked
@@ -76,11 +79,19 @@ impl ReplayOutcome {
             _ => !RACES.contains(&measure),
         };
         self.is_coarse = true;
-        self.races = RACES.to_vec();
-        self.races.retain(|&it| self.amounts.total(it) > 0);
-        self.findings.retain(|it| !it.symptom.is_left_to_chance());
+        self.races = RACES.map(|it| self.amounts.total(it));
+        self.findings.retain(|it| match it.symptom {
+            Symptom::Records(measure) => is_told(measure, it.amount as f64),
+            _ => true,
+        });
         self.measures.retain(is_told);
         self.amounts.summary.retain(is_told);
+    }
+
+    /// The records by which the linger can change a harm.
+    fn shift(&self, end: SimTime) -> f64 {
+        let offered = self.measures.value(Measure::Offered).unwrap_or(0.0);
+        SHIFT_SECONDS * offered / end.as_seconds()
     }
 }
 
@@ -121,26 +132,26 @@ fn requests(config: &Config) -> impl PartialEq + use<> {
     (producers, brokers.collect::<Vec<_>>())
 }
 
-/// Whether a command changes the requests, or ends a process with the records that linger in it.
-fn has_fine_command(run: &Session) -> bool {
+/// Whether a command changes how records are batched, or what a request costs.
+fn changes_requests(run: &Session) -> bool {
     let config = &run.scenario().config;
-    let is_fine = |step: &Command| match step {
-        Command::Broker(_, BrokerFault::Slow(_)) | Command::Producer(_, ProducerFault::Crash) => {
-            true
-        }
+    let changes_cost = |step: &Command| match step {
+        Command::Broker(_, BrokerFault::Slow(_)) => true,
         Command::SetBroker { changes, .. } => changes.iter().any(|it| it.0 == "num.io.threads"),
         _ => false,
     };
     run.changes_given().iter().any(|given| {
-        let changes_requests = |deploy: &Deploy| {
+        let changes_batches = |deploy: &Deploy| {
             let mut changed = Config::clone(run.simulation().config());
             changed.producers[..config.producers.len()].clone_from_slice(&config.producers);
             let before = requests(&changed);
             deploy.apply(&mut changed).is_ok() && before != requests(&changed)
         };
         let deploys = given.command.operation.client_changes();
-        run.resolved_commands(&given.command).iter().any(is_fine)
-            || deploys.iter().any(changes_requests)
+        run.resolved_commands(&given.command)
+            .iter()
+            .any(changes_cost)
+            || deploys.iter().any(changes_batches)
     })
 }
 
@@ -175,7 +186,7 @@ impl Replayer<'_> {
             && !lead.depends_on_timing()
             && run.scenario().expectations.is_empty()
             && producers.all(|it| !it.waits_for_results() && it.script.is_empty())
-            && !has_fine_command(run);
+            && !changes_requests(run);
         if !is_suited {
             return None;
         }
@@ -208,7 +219,7 @@ impl Replayer<'_> {
         copy.finish();
 
         let mut outcome = ReplayOutcome::of_replay(&copy, &self.triage.culprits, false);
-        outcome.coarsen();
+        outcome.coarsen(copy.now());
         Some(CoarseCopy {
             run: copy,
             forks: Forks::default(),
@@ -237,8 +248,7 @@ impl Replayer<'_> {
             return Some(false);
         }
 
-        let offered = self.outcomes[0].1.measures.value(Measure::Offered)?;
-        let slack = SHIFT_SECONDS * offered / run.now().as_seconds();
+        let slack = self.outcomes[0].1.shift(run.now());
         for at in times {
             let mut later = actions.clone();
             later.retain(|it| at < it.at);

@@ -52,15 +52,19 @@ impl Replayer<'_> {
     pub(super) fn test_problems(&mut self, examined: &mut Vec<Examined>) -> Vec<TestedProblem> {
         let suggestions = self.promising_suggestions();
         let mut problems: Vec<TestedProblem> = Vec::new();
+        let rival = self.rival();
         for problem in &self.triage.problems {
-            self.about(problem.lead().symptom, |replayer| {
-                let rival = replayer.rival(problem);
-                let index = replayer.place(problem, &mut problems, examined, rival.is_none());
-                if index < replayer.fixed_problems {
-                    let tested = &mut problems[index];
-                    replayer.with_cutoff(rival, |it| it.try_fixes(tested, &suggestions));
-                }
+            let tries_fix = rival.is_none() || !problems.is_empty();
+            let index = self.about(problem.lead().symptom, |it| {
+                it.place(problem, &mut problems, examined, tries_fix)
             });
+            if index < self.fixed_problems {
+                let tested = &mut problems[index];
+                let cutoff = rival.clone().filter(|_| index == 0);
+                self.about(tested.lead().symptom, |replayer| {
+                    replayer.with_cutoff(cutoff, |it| it.try_fixes(tested, &suggestions));
+                });
+            }
         }
 
         for tested in &mut problems {

@@ -41,8 +41,8 @@ pub(super) struct ReplayOutcome {
     /// The rest of the run, if it has stopped at its recovery. Only its harm is then complete.
     pub(super) unplayed: SimSpan,
     pub(super) is_coarse: bool,
-    /// The harms by chance that a coarse replay has had. It has no amounts for them.
-    pub(super) races: Vec<Measure>,
+    /// The lost, duplicated and reordered records of a coarse replay, which no figure shows.
+    pub(super) races: [u64; 3],
 }
 
 pub(super) struct Leftover {
@@ -71,7 +71,7 @@ impl ReplayOutcome {
             leftovers: Vec::new(),
             unplayed: SimSpan::ZERO,
             is_coarse: false,
-            races: Vec::new(),
+            races: [0; 3],
         }
     }
 

@@ -77,7 +77,7 @@ impl Play {
             outcome.unplayed = self.end.since(ended.now());
         }
         if self.is_coarse {
-            outcome.coarsen();
+            outcome.coarsen(ended.now());
         }
         (events, Ended::Answered(Box::new(outcome), paused))
     }

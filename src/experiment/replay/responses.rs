@@ -37,11 +37,11 @@ impl Replayer<'_> {
 
     /// In a large run, the response to the main problem's cause is tried first. If that is a cure,
     /// a setting is replayed only for as long as it can still take the lead.
-    pub(super) fn rival(&mut self, problem: &Problem) -> Option<Cutoff> {
+    pub(super) fn rival(&mut self) -> Option<Cutoff> {
+        let problem = self.triage.problems.first()?;
         let lead = problem.lead();
-        let is_main = std::ptr::eq(problem, &raw const self.triage.problems[0]);
         let has_responses = !self.keeps_commands && self.fixed_problems > 0;
-        if !(is_main && has_responses && self.purse.is_for_large_run() && self.can_respond(lead)) {
+        if !(has_responses && self.purse.is_for_large_run() && self.can_respond(lead)) {
             return None;
         }
         let causes = faults::behind(&self.faults, lead);

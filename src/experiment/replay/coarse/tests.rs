@@ -143,12 +143,25 @@ fn verdicts_races_and_changes_to_requests_get_exact_replays() {
         java(&[outage]) + "\nexpect = [{ no = ['duplicate'] }]",
         java(&[outage, (300, "broker slow 1 1ms")]),
         java(&[outage, (300, "deploy app batch.size=32768")]),
-        java(&[outage, (300, "producer crash app")]),
         // The client refuses a linger beyond the rest of its delivery timeout.
         scenario_of("config.delivery.timeout.ms = 30100", 100, &[outage]),
     ] {
         assert!(!has_copy(&text), "{text}");
     }
+}
+
+#[test]
+fn a_copy_does_not_charge_a_restart_with_the_records_that_linger() {
+    let timeline = [
+        (20, "link cut app * --for 200s"),
+        (300, "producer restart app"),
+    ];
+    let run = run_of(&scenario_of(CLIENTS[0], 200, &timeline));
+    let summary = run.run_summary();
+    let copy = as_large(&run, &summary).copy.unwrap();
+    let abandoned = Symptom::Records(Measure::Abandoned);
+    assert!(copy.run.run_summary().triage.amounts.of(abandoned) > 20);
+    assert_eq!(copy.outcome.amount(abandoned), 0);
 }
 
 #[test]

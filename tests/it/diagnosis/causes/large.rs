@@ -35,4 +35,28 @@ mod slow {
         assert!(report["totals"]["records_failed"].as_u64() > Some(50_000));
         assert_eq!(fixed["totals"]["records_failed"], 0);
     }
+
+    #[test]
+    #[ignore = "runs of millions of events with their replays"]
+    fn a_second_cause_is_not_hidden_and_missed_records_outrank_lag() {
+        let sandbox = Sandbox::of("large");
+        let report = |name: &str| sandbox.run(&format!("{name}.toml --format json"), 0).json();
+        let verdicts = |name| -> Vec<_> {
+            let report = report(name);
+            let rows = report["timeline"].as_array().expect("a list").iter();
+            let labels = rows.filter_map(|it| it["verdict"].as_str());
+            labels.map(str::to_owned).collect()
+        };
+        assert_eq!(
+            verdicts("delay-and-disk")[..2],
+            ["adds to the harm", "a cause"]
+        );
+        // The quota is too low without the burst too.
+        assert_eq!(verdicts("burst-over-quota")[0], "a cause");
+        let result = report("starved-readers")["answer"]["result"].to_string();
+        assert!(
+            result.contains("Without a response, the run would have missed"),
+            "{result}"
+        );
+    }
 }
