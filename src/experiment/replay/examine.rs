@@ -1,5 +1,5 @@
-//! Tests the cause of each problem of a run, and merges the problems that replays trace to one cause
-//! or one fix.
+//! Tests the cause of each problem of a run, and merges the problems that replays trace to one
+//! cause or one fix.
 
 use super::actions::Response;
 use super::causes::{Attribution, Causes, Claim, Conclusion};
