@@ -146,7 +146,9 @@ impl Rdkafka {
             }
             State::DrainBump { producer_id, epoch } => {
                 if self.is_drained() {
-                    self.assign_producer_id(ctx, (producer_id, (epoch + 1) & i16::MAX));
+                    // After 32,767, librdkafka goes on with epoch 0.
+                    let next = epoch.checked_add(1).unwrap_or(0);
+                    self.assign_producer_id(ctx, (producer_id, next));
                 }
                 SimTime::NEVER
             }
