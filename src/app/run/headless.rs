@@ -58,8 +58,8 @@ pub(super) fn execute(args: &RunArgs) -> Result<Exit, Exit> {
         let mut preview = |session: &Session, summary: &RunSummary| {
             let text = text_so_far(&outcomes, presentation, session, summary);
             let _reported_by_the_last_write =
-                std::io::stdout().write_all(&text.as_bytes()[printed..]);
-            printed = text.len();
+                std::io::stdout().write_all(after_lines(&text, printed).as_bytes());
+            printed = text.lines().count();
         };
         let preview: Option<Preview<'_>> = is_watched.then_some(&mut preview);
         let outcome = match wanted {
@@ -95,7 +95,7 @@ pub(super) fn execute(args: &RunArgs) -> Result<Exit, Exit> {
     }
     let render = || crate::report::render(&outcomes, args.format(), presentation);
     let text = backfill.map_or_else(render, Backfill::text);
-    let written = destination.write(&text[printed..]);
+    let written = destination.write(after_lines(&text, printed));
     written.map_err(|error| exit.merge(unwritten(error)))?;
     if let (Some(path), Format::Junit, Exit::Failed) = (&args.output, args.format(), exit) {
         // A CI job's log would otherwise show only the exit code.
@@ -103,6 +103,13 @@ pub(super) fn execute(args: &RunArgs) -> Result<Exit, Exit> {
         print_error(&format!("note: the check failed; the report is in {path}"));
     }
     Ok(exit)
+}
+
+/// What a preview has not printed. Its lines can have other bytes in the final text, in which the
+/// axis of a summary marks the actions.
+fn after_lines(text: &str, printed: usize) -> &str {
+    let start = text.split_inclusive('\n').take(printed);
+    &text[start.map(str::len).sum::<usize>()..]
 }
 
 /// Refuses the outputs of a single run if there are several.
@@ -312,5 +319,18 @@ impl Exit {
             judge::Outcome::Failed => Self::Failed,
             judge::Outcome::Inconclusive | judge::Outcome::Pending => Self::Inconclusive,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::after_lines;
+
+    #[test]
+    fn a_report_goes_on_after_the_lines_of_its_preview() {
+        let preview = "0s ▼   9s\nin sync at the end\n";
+        let report = "0s ▼ ● 9s\nin sync at the end\n\nResult\n";
+        assert_eq!(after_lines(report, preview.lines().count()), "\nResult\n");
+        assert_eq!(after_lines(report, 0), report);
     }
 }
