@@ -34,7 +34,7 @@ use crate::tui::state::pace::Speed;
 use crate::tui::state::seek::Target;
 
 /// The longest recording at the default frame rate.
-const WAITS_MAX: SimSpan = SimSpan::from_seconds(9_000);
+pub(super) const LENGTH_MAX: SimSpan = SimSpan::from_seconds(9_000);
 
 /// One step of a recording.
 #[derive(Clone, Debug, PartialEq)]
@@ -95,6 +95,7 @@ impl Script {
         let mut actions = Vec::new();
         let mut header = None;
         let mut waited = SimSpan::ZERO;
+        let mut excess = None;
         for (number, line) in (1..).zip(text.lines()) {
             let problem = |text: String| ScriptProblem { line: number, text };
             let words = shell_words::split(line)
@@ -107,15 +108,18 @@ impl Script {
                 }
                 words => read(words, &mut actions).map_err(problem)?,
             }
-            // A saved session has its user's idle time, which the recording shortens.
-            if let (Some(Action::Wait(span)), None) = (actions[known..].last(), &header) {
+            if let Some(Action::Wait(span)) = actions[known..].last() {
                 waited += *span;
-                if WAITS_MAX < waited {
-                    let text =
-                        "the waits up to here exceed 2.5 hours, which is the longest recording";
-                    return Err(problem(text.to_owned()));
-                }
+                excess = excess.or((LENGTH_MAX < waited).then_some(number));
             }
+        }
+
+        // What the dashboard has saved must open, however long the session was.
+        let is_saved = actions.iter().any(|it| matches!(it, Action::Digest(_)));
+        if let Some(line) = excess.filter(|_| !is_saved) {
+            let text = "the waits up to here exceed 2.5 hours, which is the longest recording";
+            let text = text.to_owned();
+            return Err(ScriptProblem { line, text });
         }
         Ok(Self { actions, header })
     }
@@ -243,7 +247,9 @@ mod tests {
         assert!(problem("type \"open").contains("unterminated"));
         assert!(problem("wait 700h").starts_with("line 1: the waits up to here exceed 2.5 hours"));
         assert!(problem("wait 2h\npress e\nat 1s wait 31m").starts_with("line 3: the waits"));
+        assert!(problem("session direct-controls\nwait 700h").starts_with("line 2: the waits"));
         assert!(Script::parse("wait 2h\nwait 30m").is_ok());
+        assert!(Script::parse("session direct-controls\nwait 3h\ndigest 1f").is_ok());
         assert!(problem("wait soon").starts_with("line 1: "));
     }
 }

@@ -5,6 +5,8 @@ use ratatui::buffer::Buffer;
 use super::{Director, Style};
 use crate::os::interrupt::{self, Interrupted, Status};
 use crate::recording::screen::Shown;
+use crate::recording::script::LENGTH_MAX;
+use crate::recording::spec::FPS;
 use crate::sim::time::SimTime;
 use crate::tui::cue::What;
 use crate::tui::keys::key::Key;
@@ -12,8 +14,7 @@ use crate::tui::panel::caption;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
-/// Two and a half hours at 15 per second.
-const FRAMES_MAX: u64 = 135_000;
+const FRAMES_MAX: u64 = LENGTH_MAX.as_nanos() / 1_000_000_000 * FPS as u64;
 /// How long a pressed key is shown, and how many are.
 const KEY_MICROS: u64 = 1_500_000;
 const KEYS_MAX: usize = 4;
@@ -117,15 +118,17 @@ impl Director {
         Ok(())
     }
 
-    /// While the run is paused, all that can change the screen: the actions and commands that
-    /// remain, and whether the badge is shown.
-    fn pause(&self) -> Option<(usize, usize, bool)> {
-        let is_paused = matches!(self.style, Style::Auto | Style::Scripted)
+    /// While the run is paused, all that can change the screen: its time, the actions and
+    /// commands that remain, and whether the badge is shown.
+    fn pause(&self) -> Option<(SimTime, usize, usize, bool)> {
+        let is_paused = matches!(self.style, Style::Auto | Style::Scripted | Style::Session)
             && !self.run.is_moving()
             && self.aside.actions.is_empty()
             && !self.is_done();
         let has_badge = self.before_micros <= self.badge.until_micros;
-        is_paused.then_some((self.script.actions.len(), self.journal.len(), has_badge))
+        let now = self.run.session.now();
+        let actions = self.script.actions.len();
+        is_paused.then_some((now, actions, self.journal.len(), has_badge))
     }
 
     /// Reports the progress: in recording time for a session, which may rewind.
