@@ -3,6 +3,7 @@
 //! `replay` leaves out a fault or applies a fix, `fix` fits the advice of [`crate::remedy`] to a
 //! scenario, and `effects` chooses the figures that show the difference.
 
+mod attempt;
 pub(crate) mod effects;
 pub(crate) mod fix;
 pub(crate) mod replay;

@@ -457,6 +457,10 @@ impl Insight {
         self.stop_diagnosing();
     }
 
+    pub(crate) const fn is_trial(&self) -> bool {
+        self.is_trial
+    }
+
     fn diagnose(&mut self, simulation: &Simulation) {
         if !self.is_diagnosing {
             return;

@@ -35,9 +35,8 @@ use std::sync::Arc;
 
 use crate::compact::Sort;
 use crate::insight::Insight;
-use crate::insight::diagnosis::why::Chain;
 use crate::rehearsal::goals::Losses;
-use crate::rehearsal::handover::{Harm, OutageWatch, Pauses, Risk, State};
+use crate::rehearsal::handover::{OutageWatch, Pauses, Risk, State};
 use crate::rehearsal::verdict::Recovery;
 use crate::sim::Simulation;
 use crate::sim::config::focus::Focus;
@@ -163,6 +162,8 @@ pub enum Loss {
 pub(crate) struct GoalState {
     /// When its condition began to hold; `None` if it does not hold now.
     pub since: Option<SimTime>,
+    /// Whether it only waits for an earlier increase to leave its window.
+    pub is_confirming: bool,
     /// Whether it has held for long enough, now or for the win.
     pub is_reached: bool,
     /// The last metric value, or the number of events.
@@ -184,8 +185,6 @@ pub struct Rehearsal {
     final_state: Option<Arc<State>>,
     /// The risks to records that the solution or a step takes.
     allowed: Vec<Risk>,
-    /// The acknowledged records that the operator has deleted without need.
-    deleted: u64,
     outages: OutageWatch,
     pub(crate) pauses: Pauses,
     /// The teams that own what paged before the operator's first change, each with the host.
@@ -196,8 +195,6 @@ pub struct Rehearsal {
     taken: usize,
     /// Records that were acknowledged later than the objective allows.
     late: u64,
-    /// The causal chain of the first page that has one, for the debrief.
-    chains: Vec<Chain>,
     /// When the timeline's last fault strikes.
     last_fault: Option<SimTime>,
     verdict: Verdict,
@@ -244,14 +241,12 @@ impl Rehearsal {
             healthy: None,
             final_state: None,
             allowed: Vec::new(),
-            deleted: 0,
             outages: OutageWatch::default(),
             pauses: Pauses::default(),
             paged_owners: Vec::new(),
             victims: Vec::new(),
             taken: 0,
             late: 0,
-            chains: Vec::new(),
             last_fault: verdict::last_fault(playbook, config),
             verdict: Verdict::UnderWay,
             recovery: None,
@@ -327,11 +322,6 @@ impl Rehearsal {
         {
             self.add_victims(pages, insight, simulation);
         }
-        if self.chains.is_empty() && self.verdict == Verdict::UnderWay {
-            let mut new = self.pages[pages..].iter();
-            let chain = new.find_map(|page| self.explain_page(page, attempt, insight, simulation));
-            self.chains.extend(chain);
-        }
         let firing = self.firing();
         let entries = given.get(self.taken..).unwrap_or_default();
         self.watch_operator(entries, now.since(previous), simulation, insight);
@@ -358,7 +348,6 @@ impl Rehearsal {
             self.steps[index].sample(step, is_unblocked, &sample);
         }
         let harms = self.losses(given, simulation, insight);
-        self.deleted = harms.iter().map(Harm::deleted).sum();
         let losses = Losses {
             harms: &harms,
             may_skip: self
@@ -420,7 +409,7 @@ impl Rehearsal {
         is_restored || (self.step(index).done.is_some() && !is_open)
     }
 
-    fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {
+    pub(crate) fn step_states(&self) -> impl Iterator<Item = (&PlaybookStep, StepState)> {
         let states = self.steps.iter().map(|it| it.state);
         self.playbook.steps.iter().zip(states)
     }
@@ -438,6 +427,7 @@ impl Rehearsal {
         let goal = self.playbook.victory.get(index)?;
         Some(GoalState {
             since: watch.since(),
+            is_confirming: watch.is_confirming(),
             is_reached: matches!(self.verdict, Verdict::Won { .. })
                 || watch.holds(goal.check.hold, self.now),
             seen: watch.seen(),
@@ -477,10 +467,5 @@ impl Rehearsal {
         hints.retain(|(id, _)| entries.iter().all(|it| it.kind != Kind::Hint(*id)));
         hints.stable_sort_by_key(|(id, _)| self.step(id.step).done.is_some());
         hints
-    }
-
-    /// The causal chain from the first page with a known cause to its fault; at most one.
-    pub fn chains(&self) -> &[Chain] {
-        &self.chains
     }
 }

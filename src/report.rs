@@ -12,6 +12,7 @@ mod build;
 mod check;
 mod compared;
 mod csv;
+mod debrief;
 mod diagnosis;
 mod lesson;
 mod problems;

@@ -11,6 +11,7 @@ pub(crate) mod check;
 pub(crate) mod continued;
 mod derive;
 pub(crate) mod document;
+pub(crate) mod drill;
 mod extend;
 mod fields;
 pub(crate) mod guesses;
@@ -69,6 +70,7 @@ pub(crate) use derive::focus_override;
 pub(crate) use fields::{REQUEST_TIME_DEFAULT, RTT_DEFAULT};
 pub(crate) use lower::config_file::{ProducerFile, open_producer_file};
 pub(crate) use lower::prometheus::BUILTIN as BUILTIN_RULES;
+pub(crate) use lower::rehearsal::clients;
 pub use problem::{Paint, Position, Problem, Problems};
 #[doc(hidden)]
 pub use reference::reference;

@@ -1,6 +1,7 @@
 //! Places an incident in a cluster, for `--on`, `--variant` and `--twist`, and opens it as a
 //! rehearsal. Every subcommand that runs a scenario shares this, so all get the same incident.
 
+mod drill;
 mod opening;
 mod options;
 pub mod own_cluster;
@@ -18,27 +19,30 @@ use crate::text::strings::escaped;
 pub(crate) use opening::Opening;
 pub(crate) use options::{ClusterOptions, Placed, Skipped};
 
-/// Loads a scenario that can be won or lost, with `--set` overrides. The error is ready to print.
-pub fn open_rehearsal(
-    source: &Source,
-    seed: Option<u64>,
-    set: &[String],
-) -> Result<Scenario, String> {
+fn load(source: &Source, seed: Option<u64>, set: &[String]) -> Result<Scenario, String> {
     let overrides = Overrides {
         seed,
         vary: seed,
         set: set.to_vec(),
         until: None,
     };
-    let scenario = open(source.clone(), &overrides).map_err(|problems| rendered(&problems))?;
+    open(source.clone(), &overrides).map_err(|problems| rendered(&problems))
+}
+
+/// Loads a scenario that can be won or lost, with `--set` overrides. The error is ready to print.
+pub fn open_rehearsal(
+    source: &Source,
+    seed: Option<u64>,
+    set: &[String],
+) -> Result<Scenario, String> {
+    let scenario = load(source, seed, set)?;
     if !scenario.playbook.victory.is_empty() {
         return Ok(scenario);
     }
     let name = escaped(&scenario.name);
     Err(format!(
-        "error: `{name}` is not a rehearsal: it has no [[victory]]\n\n\
-         see `incidents` in `kdrill list`, use `kdrill run {name}`, or step through \
-         planned maintenance with `--runbook FILE.md`"
+        "error: `{name}` has no [[victory]], so it is a drill only on its own cluster\n\n\
+         leave out --on, --variant and --twist, or see `incidents` in `kdrill list`"
     ))
 }
 

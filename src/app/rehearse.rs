@@ -21,7 +21,7 @@ use super::options::address;
 use super::options::monitor::MonitorOptions;
 use super::options::screen::ScreenOptions;
 use super::placement::setting::{Arranged, Detail, Setting, Twists};
-use super::placement::{ClusterOptions, begin_from, open_rehearsal, own_cluster, replay_command};
+use super::placement::{ClusterOptions, begin_from, own_cluster, replay_command};
 use super::runbook::{ChecklistOptions, Maintenance};
 use super::{draw, refuse, unwritten};
 use crate::os::output::Destination;
@@ -48,7 +48,7 @@ const DRAWN_VARIANTS: u64 = 9_999;
 )]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub(crate) struct RehearseArgs {
-    /// Incident file or built-in name; a random incident by default.
+    /// Incident or any scenario with a fault, as a file or built-in name; a random incident by default.
     #[arg(value_name = "NAME")]
     scenario: Option<PathBuf>,
     /// Pick a random incident (the default without NAME).
@@ -144,7 +144,20 @@ impl RehearseArgs {
         if let Some((source, checklist)) = named.as_ref().zip(checklist.as_ref())
             && let Some(maintenance) = self.maintenance(source)?
         {
-            return self.step_through(&maintenance, checklist.clone(), exporter);
+            let set = self.overrides();
+            let setting = self.setting(self.seed, &set);
+            let Ok(drill) = own_cluster::try_arrange(source, setting).map_err(refuse)? else {
+                return self.step_through(&maintenance, checklist.clone(), exporter);
+            };
+            let name = self.scenario.clone().unwrap_or_default();
+            let arguments = setting.arguments(&name.display().to_string(), &drill);
+            return self.on_screen(
+                self.seed,
+                Some(checklist.clone()),
+                &arguments,
+                drill,
+                exporter,
+            );
         }
         self.incident(named, checklist, exporter)
     }
@@ -169,6 +182,15 @@ impl RehearseArgs {
             .transpose()
     }
 
+    fn setting<'a>(&'a self, seed: Option<u64>, set: &'a [String]) -> Setting<'a> {
+        Setting {
+            player: self
+                .is_interactive()
+                .then(|| self.mode.unwrap_or(Mode::Operator)),
+            ..self.cluster.setting(seed, set)
+        }
+    }
+
     fn is_interactive(&self) -> bool {
         has_terminal() && self.script.is_none()
     }
@@ -186,7 +208,7 @@ impl RehearseArgs {
         // Other options can refer to the names of the incident as written.
         let can_vary = (self.seed.is_none() && own.on.is_none())
             && (self.set.is_empty() && own.overrides().is_empty())
-            && matches!(named, None | Some(Source::Embedded(_)));
+            && named.as_ref().is_none_or(is_built_in);
         let picks_variant = can_vary && is_interactive && checklist.is_none();
         let picks_game =
             own.twist.is_some() && self.seed.is_none() && (is_interactive || named.is_none());
@@ -205,8 +227,7 @@ impl RehearseArgs {
             variant,
             twist,
             is_random: drawn.is_some(),
-            player: is_interactive.then(|| self.mode.unwrap_or(Mode::Operator)),
-            ..own.setting(seed, set)
+            ..self.setting(seed, set)
         };
         if is_interactive && own.on.is_some() && setting.detail == Detail::AsWritten {
             setting.detail = Detail::Quick;
@@ -340,7 +361,7 @@ impl RehearseArgs {
     ) -> Result<ExitCode, Exit> {
         let screen = &self.screen;
         let set = self.overrides();
-        let scenario = open_rehearsal(&arranged.source, seed, &set).map_err(refuse)?;
+        let scenario = arranged.open(seed, &set).map_err(refuse)?;
         let inputs = scenario.files().iter().chain(&screen.appearance.config);
         let file = self.open_debrief(inputs)?;
         let session = begin_from(&scenario, self.mode, arranged.opening);
@@ -382,6 +403,10 @@ impl RehearseArgs {
             exit => exit.into(),
         })
     }
+}
+
+fn is_built_in(incident: &Source) -> bool {
+    matches!(incident, Source::Embedded(name) if library::incidents().iter().any(|it| it.name == *name))
 }
 
 /// A player who names an incident meets it without a twist until they have won it.

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use clap::{Args, ValueEnum};
 
 use super::options::monitor::MonitorOptions;
-use super::placement::ClusterOptions;
+use super::placement::{ClusterOptions, own_cluster};
 use super::{refuse, rendered, unwritten};
 use crate::command::units;
 use crate::os::progress::{supervise, termination_flag};
@@ -216,7 +216,7 @@ impl RunbookArgs {
     }
 
     fn load(&self, commands: usize) -> Result<Stage, String> {
-        let overrides = Overrides {
+        let mut overrides = Overrides {
             seed: self.seed,
             vary: self.seed,
             set: [
@@ -227,10 +227,19 @@ impl RunbookArgs {
             .concat(),
             until: None,
         };
-        let source = self
+        let mut source = self
             .cluster
             .apply(select::one(&self.scenario)?, &overrides)?
             .source;
+        // A scenario that makes no drill is one for planned maintenance.
+        let setting = self.cluster.setting(self.seed, &overrides.set);
+        if setting.is_as_written()
+            && self.at.is_none()
+            && let Ok(incident) = own_cluster::try_arrange(&source, setting)?
+        {
+            overrides.set = incident.remaining(&overrides.set);
+            source = incident.source;
+        }
         let pauses = (self.pause.min(DURATION_MAX) + play::TYPING).times(commands as u64);
         Stage::open(&source, overrides, self.at, pauses)
     }

@@ -106,12 +106,6 @@ impl Change {
         format!("{sign}{}", measure.show(Some((after - before).abs()), true))
     }
 
-    /// `lost 144 → 0`.
-    pub(crate) fn text(&self, arrow: &str) -> String {
-        let [before, after] = self.phrases();
-        format!("{} {before} {arrow} {after}", self.label())
-    }
-
     /// [`Change::shown`] to follow the label, as in `buffer full at 7.7 s`.
     pub(crate) fn phrases(&self) -> [String; 2] {
         let [before, after] = self.shown();

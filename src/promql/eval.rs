@@ -97,6 +97,24 @@ impl Node {
         }
     }
 
+    /// The operands of its outermost `or`, or else itself.
+    pub(super) fn alternatives(&self) -> Vec<&Self> {
+        match self {
+            Self::Binary(it) if matches!(it.operator, binary::Operator::Or) => {
+                it.sides.iter().flat_map(Self::alternatives).collect()
+            }
+            _ => vec![self],
+        }
+    }
+
+    /// Itself without its outermost filters.
+    pub(super) fn unfiltered(&self) -> &Self {
+        match self {
+            Self::Binary(it) => it.filtered().map_or(self, Self::unfiltered),
+            _ => self,
+        }
+    }
+
     /// Whether the result's order is significant, as for `sort` and `topk`.
     pub(super) fn orders(&self) -> bool {
         match self {

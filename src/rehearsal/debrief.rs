@@ -1,5 +1,5 @@
-//! The debrief at the end of an incident rehearsal: response times, operator actions, record
-//! outcomes, score, root cause and reference solution. Its JSON is derived from [`Debrief`].
+//! The debrief at the end of a rehearsal: its verdict, score, summary and timeline, beside other
+//! runs and what it left behind. Its JSON is derived from [`Debrief`].
 
 mod actions;
 pub(crate) mod comparison;
@@ -7,12 +7,10 @@ mod incident;
 pub(crate) mod page;
 mod text;
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use crate::insight::Insight;
-use crate::insight::diagnosis::why::Chain;
 use crate::sim::Simulation;
-use crate::sim::time::SimSpan;
 
 use super::attempt::Attempt;
 use super::handover::Handover;
@@ -23,9 +21,7 @@ use super::{Loss, Mode, Rehearsal, Verdict, grade};
 use crate::text::clock::Clock;
 use actions::{ActionLine, Diagnosis, RequirementLine, StepLine};
 use comparison::Outcome;
-use incident::{GoalLine, PageLine, Records, Times, WarningLine};
-
-pub(crate) use incident::FaultLine;
+use incident::{GoalLine, PageLine, Times};
 
 /// The result of a rehearsal. Times are simulated seconds since the start of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -103,38 +99,29 @@ pub struct Debrief {
     pub pages: Vec<PageLine>,
     /// The victory goals.
     pub goals: Vec<GoalLine>,
-    /// Record counts by outcome.
-    pub records: Records,
     /// The error budget, if the scenario has an objective.
     pub budget: Option<Budget>,
-    /// The latency that the objective allows.
-    #[serde(skip)]
-    objective: Option<SimSpan>,
     /// Bad records that the error budget does not count.
     pub(crate) unavoidable: u64,
-    /// Added by `report`, which lays the summary out.
+    /// Added by `report`, which lays them out.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) summary: Option<SummaryRows>,
-    /// The scenario's faults and routine changes so far.
-    pub faults: Vec<FaultLine>,
-    pub(crate) warnings: Vec<WarningLine>,
-    /// Causal chains, each from the page to its fault. Empty if none was found.
-    #[serde(serialize_with = "chains_as_lines")]
-    pub chains: Vec<Chain>,
+    pub(crate) summary: Option<Rendered>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) timeline: Option<Rendered>,
 
     // === The author's answer ===
     /// The description of the root cause.
     pub cause: String,
-    /// The commands of the reference solution.
+    /// The commands of the reference solution, or of the response that a drill was made from.
     pub solution: Vec<String>,
     /// The commands of a common fix that does not work.
     pub trap: Vec<String>,
 }
 
-/// The rows of the run's summary, in each form that a debrief shows.
+/// The run's summary or timeline, in each form that a debrief shows.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(transparent)]
-pub(crate) struct SummaryRows {
+pub(crate) struct Rendered {
     /// As a report has them.
     pub(crate) json: serde_json::Value,
     #[serde(skip)]
@@ -155,31 +142,28 @@ pub(crate) struct Played<'a> {
     pub(crate) handover: Handover,
     pub(crate) clock: Clock,
     pub(crate) focus: Option<String>,
-    pub(crate) faults: Vec<FaultLine>,
     /// The reference solution, as it is typed in the attempt's mode.
     pub(crate) solution: Vec<String>,
 }
 
 impl Played<'_> {
-    /// The records by outcome, and the error budget if the scenario has an objective.
-    fn damage(&self) -> (Records, Option<Budget>) {
+    /// The error budget, if the scenario has an objective.
+    fn budget(&self) -> Option<Budget> {
+        let playbook = self.rehearsal.playbook();
+        let objective = playbook.objective?;
         let sent = |it| self.simulation.producer_totals(it).records_sent;
         let account = self.insight.ledger().counted(self.simulation, sent);
-        let playbook = self.rehearsal.playbook();
-        let budget = playbook.objective.map(|objective| {
-            let overdue = self.simulation.records_waiting_over(objective.within);
-            let mut budget = Budget::of(objective, &account, self.rehearsal.late + overdue);
-            budget.bad = budget.bad.saturating_sub(playbook.unavoidable);
-            budget.with_unsent(objective, self.handover.withheld)
-        });
-        (incident::records(&account, self.rehearsal), budget)
+        let overdue = self.simulation.records_waiting_over(objective.within);
+        let mut budget = Budget::of(objective, &account, self.rehearsal.late + overdue);
+        budget.bad = budget.bad.saturating_sub(playbook.unavoidable);
+        Some(budget.with_unsent(objective, self.handover.withheld))
     }
 }
 
 impl Debrief {
     /// The debrief of an attempt so far, which is compared with no other run yet.
     pub(crate) fn of(run: Played<'_>) -> Self {
-        let (records, budget) = run.damage();
+        let budget = run.budget();
         let rehearsal = run.rehearsal;
         let attempt = run.attempt;
         let handover = run.handover;
@@ -192,7 +176,7 @@ impl Debrief {
         let (requirements, steps) = actions::required_steps(rehearsal, attempt);
         let is_operator = attempt.mode == Mode::Operator && !attempt.is_unscored;
         let twist = playbook.twist.clone();
-        let mut debrief = Self {
+        Self {
             format: 1,
             scenario: run.name.to_owned(),
             title: run.title.to_owned(),
@@ -224,14 +208,10 @@ impl Debrief {
             times: incident::times(rehearsal, entries, result),
             pages: incident::pages(rehearsal),
             goals: incident::goals(rehearsal),
-            records,
             budget,
-            objective: playbook.objective.map(|it| it.within),
             unavoidable: playbook.unavoidable,
             summary: None,
-            faults: run.faults,
-            warnings: incident::warnings(run.insight),
-            chains: rehearsal.chains().to_vec(),
+            timeline: None,
             cause: playbook.cause.trim().to_owned(),
             solution: run.solution,
             trap: playbook
@@ -240,10 +220,7 @@ impl Debrief {
                 .iter()
                 .map(ToString::to_string)
                 .collect(),
-        };
-        let own = Outcome::of("this attempt", &debrief);
-        debrief.comparison.push(own);
-        debrief
+        }
     }
 
     /// Renders the debrief as JSON with sorted keys.
@@ -257,19 +234,6 @@ impl Debrief {
     pub fn markdown(&self) -> String {
         page::Page::of(self).markdown()
     }
-}
-
-fn chains_as_lines<S: Serializer>(chains: &[Chain], serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(chains.iter().map(|it| chain_lines(it, Clock(None))))
-}
-
-/// The text of each link of a causal chain, with its time.
-fn chain_lines(chain: &Chain, clock: Clock) -> Vec<String> {
-    let lines = chain.iter().map(|link| match link.at {
-        Some(at) => format!("{} ({})", link.text, clock.show(at.as_seconds())),
-        None => link.text.clone(),
-    });
-    lines.collect()
 }
 
 fn verdict_text(verdict: Verdict, handover: &Handover, clock: Clock) -> String {

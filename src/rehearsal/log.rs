@@ -15,6 +15,7 @@ use super::transcript::{Input, Transcript};
 const ENTRIES_MAX: usize = 10_000;
 
 const TAKEN_OVER: &str = "the team found the fault repaired already, and changed nothing";
+const PARTLY_TAKEN_OVER: &str = "the team found a part repaired already, and worked on the rest";
 
 /// One command or key press.
 #[derive(Clone, Debug)]
@@ -214,26 +215,25 @@ impl CommandLog {
         commands.any(|it| it.growth().is_some())
     }
 
-    /// Whether the operator has made a team's repair before the team did.
+    /// How many of a team's repairs the operator has made before the team did.
+    fn taken_over(&self, entry: &Entry) -> usize {
+        let repairs = entry.scheduled.iter().filter(|_| entry.team().is_some());
+        repairs.filter(|it| !self.schedule.contains(it)).count()
+    }
+
     pub(crate) fn is_taken_over(&self, entry: &Entry) -> bool {
-        entry.team().is_some()
-            && entry
-                .scheduled
-                .first()
-                .is_some_and(|it| !self.schedule.contains(it))
+        self.taken_over(entry) == entry.scheduled.len().max(1)
     }
 
     /// When a delayed action or an escalation ends, and the message shown then.
     pub(crate) fn completion<'a>(&self, entry: &'a Entry) -> Option<(SimTime, &'a str)> {
         let (at, message) = entry.completion.as_ref()?;
-        Some((
-            *at,
-            if self.is_taken_over(entry) {
-                TAKEN_OVER
-            } else {
-                message
-            },
-        ))
+        let message = match self.taken_over(entry) {
+            0 => message,
+            _ if self.is_taken_over(entry) => TAKEN_OVER,
+            _ => PARTLY_TAKEN_OVER,
+        };
+        Some((*at, message))
     }
 
     /// Adds an entry after all others with the same time. A full log accepts only changes.

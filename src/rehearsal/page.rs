@@ -1,14 +1,11 @@
 //! Turns a rehearsal's firing alerts into pages, and finds what each is about.
 
-use super::attempt::Attempt;
 use super::playbook::Predicate;
 use super::watch::Watch;
 use super::{AlertState, PAGES_MAX, Page, Rehearsal};
 use crate::compact::push_new;
 use crate::insight::Insight;
 use crate::insight::diagnosis::warning::Subject;
-use crate::insight::diagnosis::why::Chain;
-use crate::insight::diagnosis::why::page::{Paged, of_page};
 use crate::insight::observation::names;
 use crate::sim::Simulation;
 use crate::sim::command::property::Property;
@@ -16,32 +13,13 @@ use crate::sim::config::{Config, Peer};
 use crate::sim::time::SimTime;
 
 impl Rehearsal {
-    pub(super) fn explain_page(
-        &self,
-        page: &Page,
-        attempt: &Attempt,
-        insight: &Insight,
-        simulation: &Simulation,
-    ) -> Option<Chain> {
-        let (subjects, since) = describe(&self.alerts[page.alert].0, insight, &self.config);
-        let scheduled = attempt.log.entries().iter().flat_map(|it| &it.scheduled);
-        let paged = Paged {
-            alert: &self.playbook.alerts[page.alert].name,
-            subjects,
-            since,
-            begins: self.playbook.begins,
-            operated: scheduled.map(|it| it.at).collect(),
-        };
-        of_page(&paged, simulation, insight)
-    }
-
     /// Adds the subjects of the pages from this index on, and the
     /// producers with late or failed records.
     pub(super) fn add_victims(&mut self, first: usize, insight: &Insight, simulation: &Simulation) {
         for page in &self.pages[first..] {
             let watch = &self.alerts[page.alert].0;
             let is_about_disks = is_about_disks(watch.predicate(), insight);
-            for subject in describe(watch, insight, &self.config).0 {
+            for subject in subjects(watch, insight, &self.config) {
                 let host = match subject {
                     Subject::Producer(it) => Peer::Producer(it),
                     Subject::Group(it) => Peer::Group(it),
@@ -97,7 +75,10 @@ impl Rehearsal {
             let fires = watch.holds(rule.check.hold, now);
             let starts = fires && !matches!(state, AlertState::Firing { .. });
             let is_new = if rule.is_follow_up {
-                !self.pages.is_empty() && (starts || watch.has_new_series(insight, previous))
+                // It may have begun to fire before the first page.
+                let is_unreported = fires && self.pages.iter().all(|it| it.alert != index);
+                !self.pages.is_empty()
+                    && (starts || is_unreported || watch.has_new_series(insight, previous))
             } else {
                 starts
             };
@@ -137,29 +118,23 @@ fn is_about_disks(predicate: &Predicate, insight: &Insight) -> bool {
         Predicate::Rule(rule) => &insight.monitor().setup().rule(*rule).expr,
         Predicate::Metric { metrics, .. } => metrics.first().map_or("", |it| it.definition().name),
         Predicate::Warning(kind) => kind.name(),
-        Predicate::Event(..) | Predicate::Alert(_) => return false,
+        Predicate::Event(..) | Predicate::Alert(_) | Predicate::Healthy(_) => return false,
     };
     WORDS.iter().any(|it| names.contains(it))
 }
 
-/// The subjects of an alert that has just fired, and since when its condition has held.
-fn describe(watch: &Watch, insight: &Insight, config: &Config) -> (Vec<Subject>, SimTime) {
-    let since = watch.since().unwrap_or_default();
-    match *watch.predicate() {
-        Predicate::Rule(rule) => {
-            let monitor = insight.monitor();
-            let firing = monitor.firings().rfind(|it| it.rule == rule);
+/// The subjects of an alert that has just fired.
+fn subjects(watch: &Watch, insight: &Insight, config: &Config) -> Vec<Subject> {
+    match watch.predicate() {
+        &Predicate::Rule(rule) => {
+            let firing = insight.monitor().firings().rfind(|it| it.rule == rule);
             let alerts = firing.iter().flat_map(|it| &it.alerts);
             let subjects = alerts.map(|(labels, _)| subject(&|name| labels.get(name), config));
-            let hold_ms = monitor.setup().rule(rule).for_ms;
-            (
-                subjects.collect(),
-                monitor.time_of(monitor.timestamp(since) - hold_ms),
-            )
+            subjects.collect()
         }
-        Predicate::Warning(kind) => {
+        &Predicate::Warning(kind) => {
             let warnings = insight.warnings().active().filter(|it| it.kind == kind);
-            (warnings.map(|it| it.subject).collect(), since)
+            warnings.map(|it| it.subject).collect()
         }
         Predicate::Metric { .. } => {
             let subjects = watch.holding().map(|metric| {
@@ -169,9 +144,9 @@ fn describe(watch: &Watch, insight: &Insight, config: &Config) -> (Vec<Subject>,
                     config,
                 )
             });
-            (subjects.collect(), since)
+            subjects.collect()
         }
-        Predicate::Event(..) | Predicate::Alert(_) => (vec![Subject::Run], since),
+        Predicate::Event(..) | Predicate::Alert(_) | Predicate::Healthy(_) => vec![Subject::Run],
     }
 }
 

@@ -3,7 +3,7 @@
 
 use super::script::ScriptLine;
 use super::subject::Subject;
-use crate::insight::diagnosis::warning::WarningKind;
+use crate::insight::diagnosis::warning::{self, WarningKind};
 use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::monitor::RuleId;
 use crate::insight::verdict::expect::expectation::{Across, Bound, EventCheck};
@@ -48,6 +48,8 @@ pub struct Playbook {
     pub solution: Script,
     /// A common fix that does not work.
     pub trap: Script,
+    /// In a drill, the actions of the scenario's timeline. Unlike a solution, they excuse nothing.
+    pub(crate) response: Vec<ScriptLine>,
     /// `None` unless `--twist` wrote the scenario.
     pub(crate) twist: Option<Twist>,
 }
@@ -100,6 +102,14 @@ impl Playbook {
 
     pub(crate) const fn has_handover(&self) -> bool {
         self.is_maintenance() || !self.victory.is_empty()
+    }
+
+    /// The lines that an attempt is compared with.
+    pub(crate) fn reference(&self) -> &[ScriptLine] {
+        match &self.solution.lines[..] {
+            [] => &self.response,
+            lines => lines,
+        }
     }
 
     /// The steps of the solution, and of the commands that the playbook requires.
@@ -199,6 +209,8 @@ pub(crate) enum Predicate {
     Warning(WarningKind),
     /// This Prometheus rule has a pending or firing alert.
     Rule(RuleId),
+    /// None of these producers or groups is in trouble.
+    Healthy(Vec<warning::Subject>),
 }
 
 /// A predicate that must hold for some time without a break.

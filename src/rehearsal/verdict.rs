@@ -283,20 +283,25 @@ impl Rehearsal {
         }
     }
 
-    /// When all goals began to hold, if each has held for long enough. Hold times start no earlier
-    /// than the first page, because goals hold trivially before the incident.
-    fn all_reached(&self, now: SimTime) -> Option<SimTime> {
+    /// When the goals began to hold, if all do. That is no earlier than the first page, because
+    /// goals hold trivially before the incident.
+    pub(crate) fn goals_met_since(&self) -> Option<SimTime> {
+        let mut goals = self.goals.iter();
+        goals.try_fold(self.judged_from(), |since, it| Some(since.max(it.began()?)))
+    }
+
+    /// [`Self::goals_met_since`], if each has held for long enough.
+    pub(crate) fn all_reached(&self, now: SimTime) -> Option<SimTime> {
+        let mut goals = self.goals.iter().zip(&self.playbook.victory);
+        let have_held = goals.all(|(watch, goal)| {
+            let since = watch.since().map(|it| it.max(self.judged_from()));
+            since.is_some_and(|it| goal.check.hold <= now.since(it))
+        });
+        self.goals_met_since().filter(|_| have_held)
+    }
+
+    fn judged_from(&self) -> SimTime {
         let page = self.pages.first().map(|page| page.fired);
-        let from = page.unwrap_or(self.playbook.begins);
-        let goals = self.goals.iter().zip(&self.playbook.victory);
-        let mut all_since = from;
-        for (watch, goal) in goals {
-            let since = watch.since()?.max(from);
-            if now.since(since) < goal.check.hold {
-                return None;
-            }
-            all_since = all_since.max(since);
-        }
-        Some(all_since)
+        page.unwrap_or(self.playbook.begins)
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::insight::Insight;
 use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::sampler::Watched;
-use crate::insight::verdict::expect::expectation::Across;
+use crate::insight::verdict::expect::expectation::{Across, Bound};
 use crate::insight::verdict::expect::judge;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
@@ -19,6 +19,8 @@ use super::playbook::Predicate;
 
 /// The most samples that `increase-over` covers: ten minutes at the default interval.
 const LOOKBACK_SAMPLES_MAX: u64 = 6_000;
+/// Trouble that lasts is noted at least this often, or else at each sample.
+const TROUBLE_INTERVAL: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Clone, Debug)]
 pub(super) struct Watch {
@@ -27,6 +29,7 @@ pub(super) struct Watch {
     tracks: Vec<Track>,
     /// Samples that `increase-over` covers; 0 without it.
     lookback: usize,
+    sample: SimSpan,
     events: u64,
     since: Option<SimTime>,
     seen: Option<f64>,
@@ -80,6 +83,7 @@ impl Watch {
             predicate: Arc::new(predicate),
             tracks,
             lookback: lookback as usize,
+            sample: config.sample,
             events: 0,
             since: None,
             seen: None,
@@ -143,6 +147,14 @@ impl Watch {
                 self.is_firing = Some(active.is_some_and(|it| it.is_firing));
                 return;
             }
+            Predicate::Healthy(clients) => {
+                let periods = clients
+                    .iter()
+                    .filter_map(|&it| insight.trouble_of(it).last());
+                let last = periods.map(|it| it.to).max().unwrap_or_default();
+                self.since = (TROUBLE_INTERVAL.max(self.sample) < now.since(last)).then_some(last);
+                return;
+            }
             Predicate::Warning(kind) => insight.warnings().active().any(|it| it.kind == *kind),
             Predicate::Alert(index) => firing.get(*index).copied().unwrap_or(false),
         };
@@ -183,6 +195,29 @@ impl Watch {
 
     pub(super) fn since(&self) -> Option<SimTime> {
         self.since
+    }
+
+    /// Whether it limits an increase, so that its window only confirms that the increase is over.
+    fn limits_increase(&self) -> bool {
+        matches!(
+            *self.predicate,
+            Predicate::Metric { growth: Some(_), bound, .. }
+                if !matches!(bound, Bound::Above(_)) && bound.holds(0.0)
+        )
+    }
+
+    /// [`Watch::since`], without the time that it took to confirm the condition.
+    pub(super) fn began(&self) -> Option<SimTime> {
+        let samples = self.lookback as u64 * u64::from(self.limits_increase());
+        Some(self.since? - self.sample.times(samples))
+    }
+
+    pub(super) fn is_confirming(&self) -> bool {
+        let is_still = |track: &Track| {
+            let mut values = track.history.iter().rev();
+            values.next() <= values.next()
+        };
+        self.limits_increase() && self.tracks.iter().all(is_still)
     }
 
     /// Whether the condition has held for `hold` at `now`.

@@ -21,7 +21,6 @@ use crate::insight::measurement::ending::Ending;
 use crate::insight::measurement::hazard::Hazard;
 use crate::insight::measurement::trend::Trend;
 use crate::insight::run_summary::{RowKind, RunSummary};
-use crate::rehearsal::debrief::{Debrief, SummaryRows};
 use crate::session::Session;
 use crate::sim::Simulation;
 use crate::sim::time::SimTime;
@@ -112,6 +111,13 @@ impl SummaryTable {
         self
     }
 
+    /// With a mark for each cause and action of a timeline, and for no other command.
+    pub(super) fn marked_by(mut self, timeline: &Timeline) -> Self {
+        let causes = timeline.rows.iter().filter(|it| it.kind == Kind::Cause);
+        self.faults = causes.map(|it| it.at).collect();
+        self.with_actions(timeline)
+    }
+
     /// Whether no row has a problem or is undecided.
     pub(super) fn is_clear(&self) -> bool {
         self.rows.iter().all(|it| it.mark <= Some(Mark::Cost))
@@ -169,20 +175,6 @@ impl Serialize for SummaryTable {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.json().serialize(serializer)
     }
-}
-
-/// A debrief with the summary of the run that it is about.
-pub(crate) fn summarized(mut debrief: Debrief, session: &Session) -> Debrief {
-    /// What the dashboard's sheet has in a terminal of 80 columns.
-    const COLUMNS: usize = 74;
-
-    let table = SummaryTable::of(session, &session.run_summary());
-    debrief.summary = Some(SummaryRows {
-        json: table.json(),
-        text: table.text_within(COLUMNS, Style::default()),
-        brief_text: table.brief_text(Style::default()),
-    });
-    debrief
 }
 
 /// A figure as JSON and CSV have it. A delivered share is never rounded up to 1.

@@ -4,6 +4,7 @@
 //! Invariant: the text of a row is true at its time.
 
 mod actions;
+mod attempt;
 mod recovery;
 pub(super) mod story;
 mod text;

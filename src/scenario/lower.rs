@@ -24,7 +24,7 @@ mod producer;
 pub(super) mod prometheus;
 mod quota;
 mod rdkafka;
-mod rehearsal;
+pub(super) mod rehearsal;
 mod replicas;
 mod script;
 mod settings;

@@ -41,7 +41,7 @@ use phrases::Rewriter;
 use roles::Roles;
 
 pub(crate) use focus::BYSTANDERS;
-pub(crate) use game::Game;
+pub(crate) use game::{Game, TIME_LIMIT};
 pub(crate) use generated::cluster as generated_cluster;
 pub(super) use needs::NEED_NAMES;
 pub(crate) use roles::first_rate;
@@ -178,7 +178,7 @@ impl Incident {
         }
         if let Some(Value::Table(rehearsal)) = root.get_mut("rehearsal") {
             let own = rehearsal.get("briefing").and_then(Value::as_str);
-            let briefing = format!("{} {}", description(host), own.unwrap_or(""));
+            let briefing = format!("{} {}", description(&host.loaded), own.unwrap_or(""));
             rehearsal.insert("briefing".to_owned(), briefing.into());
         }
         if self.variant > 0 {
@@ -397,8 +397,8 @@ fn scale(goal: &mut Table, roles: &Roles, host: &Host, victims: &Victims) {
 }
 
 /// Describes the whole host, so that the briefing does not point at the victims.
-fn description(host: &Host) -> String {
-    let config = &host.loaded.config;
+pub(super) fn description(host: &Scenario) -> String {
+    let config = &host.config;
     let producers = config.producers.iter().map(|it| it.name.as_str());
     let topics = config.topics.iter().map(|it| it.name.as_str());
     let groups = config.groups.iter().map(|it| it.name.as_str());
@@ -409,7 +409,7 @@ fn description(host: &Host) -> String {
     ];
     let mut sentences = vec![format!(
         "You are on call for {}, a {}-broker cluster.",
-        host.loaded.name,
+        host.name,
         config.brokers.len()
     )];
     for (kind, mut names) in kinds.into_iter().filter(|it| !it.1.is_empty()) {
@@ -423,12 +423,12 @@ fn description(host: &Host) -> String {
     sentences.join(" ")
 }
 
-fn table(parent: &Table, key: &str) -> Table {
+pub(super) fn table(parent: &Table, key: &str) -> Table {
     let table = parent.get(key).and_then(Value::as_table);
     table.cloned().unwrap_or_default()
 }
 
-fn items<'a>(parent: &'a Table, key: &str) -> &'a [Value] {
+pub(super) fn items<'a>(parent: &'a Table, key: &str) -> &'a [Value] {
     let items = parent.get(key).and_then(Value::as_array);
     items.map_or(&[], Vec::as_slice)
 }

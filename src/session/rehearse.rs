@@ -4,11 +4,9 @@ use std::sync::Arc;
 
 use crate::command::prompt::table::{Line, SessionCommand};
 use crate::command::{self, Parsed, prompt};
-use crate::compact::Sort;
-use crate::insight::observation::events::{action, release};
 use crate::insight::observation::monitor::and_more;
 use crate::os::interrupt;
-use crate::rehearsal::debrief::{Debrief, FaultLine, Played};
+use crate::rehearsal::debrief::{Debrief, Played};
 use crate::rehearsal::handover::Handover;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Playbook, Predicate};
@@ -84,6 +82,11 @@ impl Session {
                 is_logged,
             });
         }
+    }
+
+    /// A text without the secrets that are known by now.
+    pub(crate) fn masked(&self, text: &str) -> String {
+        self.shell.secrets.mask(text)
     }
 
     /// Whether an input is a `wait` and nothing else.
@@ -165,16 +168,14 @@ impl Session {
             })
     }
 
-    /// The debrief of the rehearsal so far; `None` if the scenario is not a rehearsal.
-    /// [`Self::compared_debrief`] adds the other runs to its comparison.
-    #[doc(hidden)]
-    pub fn debrief(&self) -> Option<Debrief> {
-        self.debrief_with(self.handover_at_verdict())
+    /// Whether the operator has changed something in a rehearsal that has goals.
+    pub(crate) fn is_attempt(&self) -> bool {
+        !self.playbook().victory.is_empty() && !self.command_log().schedule().is_empty()
     }
 
-    pub(super) fn debrief_with(&self, handover: Handover) -> Option<Debrief> {
+    pub(crate) fn debrief_with(&self, handover: Handover) -> Option<Debrief> {
         let rehearsal = self.rehearsal.as_ref()?;
-        let solution = rehearsal.playbook().solution.lines.iter();
+        let solution = rehearsal.playbook().reference().iter();
         let solution = solution.map(|line| match self.mode() {
             Mode::Operator => self.as_operator(line).to_string(),
             Mode::Practice => line.to_string(),
@@ -189,42 +190,8 @@ impl Session {
             handover,
             clock: self.clock(),
             focus: self.focus_note(),
-            faults: self.fault_lines(),
             solution: solution.collect(),
         }))
-    }
-
-    /// The timeline so far. Of one time, single commands come first, and clients that start last.
-    fn fault_lines(&self) -> Vec<FaultLine> {
-        let config = self.simulation.config();
-        let mut commands = Vec::new();
-        let mut operations = Vec::new();
-        for (at, operation) in &config.timeline {
-            if let Some(text) = operation.command().and_then(|it| action::words(it, config)) {
-                commands.push((*at, text, None));
-            } else {
-                let release = operation
-                    .commands
-                    .iter()
-                    .find_map(|it| release::words(it, config));
-                operations.push((*at, operation.line.clone(), release));
-            }
-        }
-        let starts = self.late_starts().into_iter();
-        let starts = starts.map(|(at, text)| (at, text, None));
-        let mut faults: Vec<_> = commands
-            .into_iter()
-            .chain(operations)
-            .chain(starts)
-            .collect();
-        faults.retain(|it| it.0 <= self.now());
-        faults.stable_sort_by_key(|it| it.0);
-        let lines = faults.into_iter().map(|(at, text, release)| FaultLine {
-            at: at.as_seconds(),
-            text,
-            release,
-        });
-        lines.collect()
     }
 
     /// A script line as an operator types it: nobody crashes a service, but scales it to zero.
@@ -239,29 +206,6 @@ impl Session {
             line.command = format!("kubectl scale deploy/{name} --replicas=0");
         }
         line
-    }
-
-    /// The clients that the scenario starts after time zero, with one line for each time.
-    fn late_starts(&self) -> Vec<(SimTime, String)> {
-        let config = &self.spec.scenario.config;
-        let producers = config
-            .producers
-            .iter()
-            .map(|it| (it.start, "producer", &it.name));
-        let members = config.first_consumers().iter();
-        let groups = members.map(|it| (it.start, "group", &config.groups[it.group.index()].name));
-        let mut all: Vec<_> = producers.chain(groups).collect();
-        all.retain(|it| it.0 > SimTime::ZERO);
-        all.stable_sort_by_key(|it| it.0);
-        all.dedup();
-        let lines = all.chunk_by(|a, b| a.0 == b.0).map(|together| {
-            let (at, kind, name) = together[0];
-            (
-                at,
-                and_more(&format!("{kind} {name} starts"), together.len()),
-            )
-        });
-        lines.collect()
     }
 
     /// The run at the time of its verdict, which a frame or a seek may have passed.

@@ -1,5 +1,4 @@
-//! Plays a script of timed commands in a rehearsal, and builds the debrief that compares an attempt
-//! with doing nothing and with the reference solution.
+//! Plays a script of timed commands in a rehearsal.
 
 use crate::command::prompt;
 use crate::command::prompt::table::{Line, SessionCommand};
@@ -17,11 +16,8 @@ use crate::sim::time::SimTime;
 use super::Session;
 use super::until::Stride;
 
-const IDLE: &str = "doing nothing";
-const SOLVED: &str = "reference solution";
-
 /// The other runs of a debrief's comparison, and the mode that they were played in.
-pub(crate) type Trials = (Mode, Vec<(Outcome, Summary)>);
+pub(crate) type Trials = (Mode, Vec<Outcome>);
 
 impl Session {
     /// Plays a script until the rehearsal is won or lost, or the run is over.
@@ -169,33 +165,6 @@ impl Session {
         prompt::parse(command, &self.names, &[prompt::Mode::Rehearsal])
     }
 
-    /// The debrief, compared with doing nothing and with the reference solution. That takes two
-    /// more runs, unless their results are cached.
-    #[doc(hidden)]
-    pub fn compared_debrief(&self) -> Option<Debrief> {
-        let mut debrief = self.debrief()?;
-        let summary = Summary::of_attempt(&self.simulation, &self.insight);
-        let compared = |(outcome, other): &(Outcome, Summary)| outcome.compared(other, &summary);
-        if let Some((_, outcomes)) = self.trials.as_ref().filter(|it| it.0 == self.mode()) {
-            debrief.comparison.extend(outcomes.iter().map(compared));
-            return Some(debrief);
-        }
-        let solution = &self.rehearsal.as_ref()?.playbook().solution.lines;
-        let reference = (!solution.is_empty()).then_some((SOLVED, &solution[..]));
-        let Ok(start) = Self::trial((*self.spec.scenario).clone(), self.mode(), solution) else {
-            return Some(debrief);
-        };
-        for (name, lines) in [(IDLE, &[][..])].into_iter().chain(reference) {
-            let mut other = start.clone();
-            if other.play(lines).is_ok() {
-                debrief
-                    .comparison
-                    .extend(other.outcome(name).as_ref().map(compared));
-            }
-        }
-        Some(debrief)
-    }
-
     /// The values by which this run is compared with another.
     pub(crate) fn summary(&self) -> Summary {
         let services = delay::by_service(&self.simulation, &self.insight.latency().by_record);
@@ -206,29 +175,17 @@ impl Session {
         RunSummary::of(&self.simulation, &self.insight)
     }
 
-    fn outcome(&self, name: &'static str) -> Option<(Outcome, Summary)> {
-        let summary = Summary::of_attempt(&self.simulation, &self.insight);
-        let debrief = self.debrief_with(self.handover_for_score())?;
-        Some((Outcome::of(name, &debrief), summary))
+    /// Excludes this many bad records from the error budget.
+    pub(crate) fn excuse(&mut self, records: u64) {
+        self.rehearsal
+            .iter_mut()
+            .for_each(|it| it.set_unavoidable(records));
     }
 
-    /// The debrief's comparison, from the `idle` run without a response and this run of the
-    /// reference solution. The error budget excludes the `unavoidable` records.
-    pub(crate) fn into_trials(self, idle: &Self, unavoidable: u64) -> Trials {
-        let mode = self.mode();
-        let solved = self.into_outcome(SOLVED, unavoidable);
-        let idle = idle.clone().into_outcome(IDLE, unavoidable);
-        (mode, idle.into_iter().chain(solved).collect())
-    }
-
-    /// This run as a row of the debrief's comparison.
-    pub(crate) fn into_outcome(
-        mut self,
-        name: &'static str,
-        unavoidable: u64,
-    ) -> Option<(Outcome, Summary)> {
-        self.rehearsal.as_mut()?.set_unavoidable(unavoidable);
-        self.outcome(name)
+    /// The runs that were played in advance, in the mode of this one.
+    pub(crate) fn trials(&self) -> Option<&[Outcome]> {
+        let (mode, outcomes) = self.trials.as_ref()?;
+        (*mode == self.mode()).then_some(outcomes)
     }
 
     pub(crate) fn set_trials(&mut self, trials: Option<Trials>) {

@@ -208,8 +208,8 @@ impl Session {
         self.keep_snapshot();
     }
 
-    /// Keeps a snapshot from before each later command of the timeline, from which a replay can
-    /// begin.
+    /// Keeps a snapshot from before each later command of the timeline, and one of the first page,
+    /// from which a replay can begin.
     pub(crate) const fn keep_forks(&mut self) {
         self.snapshots.has_forks = true;
     }
@@ -217,7 +217,7 @@ impl Session {
     fn is_last_sample_before_command(&self) -> bool {
         let timeline = &self.spec.scenario.config.timeline;
         let next = timeline.get(timeline.partition_point(|it| it.0 <= self.now()));
-        next.is_some_and(|it| it.0 <= self.next_sample)
+        next.is_some_and(|it| it.0 <= self.next_sample) || self.called_at() == Some(self.now())
     }
 
     /// Takes a snapshot if one is due.

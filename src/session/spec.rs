@@ -129,7 +129,11 @@ impl Session {
     pub(crate) fn reduce_to_replay(&mut self) {
         self.insight.reduce_to_replay();
         self.snapshots = Snapshots::new(Memory::ForwardsOnly);
-        (self.rehearsal, self.continued, self.unchanged, self.before) = Default::default();
+        // The replays of an attempt also tell when its goals were met.
+        if !self.is_attempt() {
+            self.rehearsal = None;
+        }
+        (self.continued, self.unchanged, self.before) = Default::default();
         self.judge_as_written();
     }
 

@@ -83,7 +83,7 @@ impl Session {
     }
 }
 
-/// Whether a condition reads a warning, or a script reads a record trace.
+/// Whether a condition reads a warning or a client's trouble, or a script reads a record trace.
 fn needs_full_analysis(playbook: &Playbook) -> bool {
     let alerts = playbook.alerts.iter().map(|it| &it.check);
     let mut checks = alerts.chain(playbook.judged_checks());
@@ -92,6 +92,6 @@ fn needs_full_analysis(playbook: &Playbook) -> bool {
         .operations
         .iter()
         .chain(&playbook.trap.operations);
-    checks.any(|it| matches!(it.predicate, Predicate::Warning(_)))
+    checks.any(|it| matches!(it.predicate, Predicate::Warning(_) | Predicate::Healthy(_)))
         || operations.any(|it| matches!(it.command(), Some(Command::Follow { .. })))
 }

@@ -177,6 +177,10 @@ impl Machine<'_> {
         let mut options = Options::parse_until(words, SSH, 1)?;
         let host = options.shift("a host")?;
         let host = host.rsplit('@').next().unwrap_or_default();
+        if self.is_cut_off(host) {
+            let error = format!("ssh: connect to host {host} port 22: Connection timed out");
+            return Err(error.into());
+        }
         let kept = if options.has("n") {
             self.stdin.take()
         } else {

@@ -109,6 +109,25 @@ pub struct Config {
 }
 
 impl Config {
+    /// When a load first rises or a producer starts late, no earlier than `from`, and its producer.
+    pub(crate) fn first_rise(&self, from: SimTime) -> Option<(SimTime, ProducerIndex)> {
+        let rises = self.producer_indices().zip(self.first_producers());
+        let rises = rises.flat_map(|(index, producer)| {
+            let schedules = producer.loads.iter().map(|it| match &it.rate {
+                Rate::Steps(steps) => &steps[..],
+                Rate::Max => &[],
+            });
+            let pairs = schedules.flat_map(|it| it.windows(2));
+            let steps =
+                pairs.filter(|it| it[0].micro_records_per_second < it[1].micro_records_per_second);
+            let times = steps.map(|it| it[1].from).chain([producer.start]);
+            times.map(move |at| (at, index))
+        });
+        rises
+            .filter(|it| SimTime::ZERO < it.0 && from <= it.0)
+            .min()
+    }
+
     /// The link between two hosts before any command.
     pub(crate) fn link_between(&self, ends: (Peer, Peer)) -> LinkConfig {
         let mut links = self.links.iter();

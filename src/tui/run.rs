@@ -38,7 +38,6 @@ use crate::os::Paint;
 use crate::os::progress::{ProgressLine, supervise};
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::{Mode, Verdict};
-use crate::report::summary::summarized;
 use crate::scenario::Scenario;
 use crate::session::{Memory, Session};
 use crate::sim::time::{SimSpan, SimTime};
@@ -162,8 +161,7 @@ impl Run {
                 "comparing the attempt",
                 crate::os::interrupt::ENDING_FLAG.get().cloned(),
             );
-            let then = self.session.at_verdict()?;
-            Some(summarized(then.compared_debrief()?, &then))
+            self.session.at_verdict()?.compared_debrief()
         })
     }
 

@@ -1,6 +1,7 @@
 //! Tests of rehearsals and runbooks: incidents, games, grading and the handover.
 
 mod debrief;
+mod drills;
 mod games;
 mod handover;
 mod harm;
@@ -13,5 +14,6 @@ mod own_cluster;
 mod rehearse;
 mod runbook;
 mod soundness;
+mod timeline;
 mod verdicts;
 mod verify;

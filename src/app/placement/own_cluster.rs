@@ -6,7 +6,7 @@ use crate::app::draw;
 use crate::app::draw::record::Record;
 use crate::app::placement::setting::{Arranged, Setting};
 use crate::app::placement::trial::Trial;
-use crate::app::placement::{ClusterOptions, open_rehearsal};
+use crate::app::placement::{ClusterOptions, drill, load, open_rehearsal};
 use crate::os::print_error;
 use crate::os::progress::supervise;
 use crate::scenario::transplant::common_briefing;
@@ -23,7 +23,7 @@ const REDRAWS_MAX: u64 = 3;
 const QUICK_DRAWS_MAX: usize = 3;
 const BRIEFING_COLUMNS: usize = 79;
 
-/// An incident as it happens in `setting`. Open it with the same `seed` and `set`.
+/// An incident as it happens in `setting`, or the drill of another scenario.
 pub(crate) fn arrange(incident: &Source, setting: Setting<'_>) -> Result<Arranged, String> {
     try_arrange(incident, setting)?.map_err(|refusal| format!("error: {refusal}"))
 }
@@ -46,13 +46,20 @@ pub fn open(
     )
 }
 
-/// [`arrange`], whose inner error says why a valid incident does not apply to a valid host.
+/// [`arrange`], whose inner error says why a valid incident does not apply to a valid host, or why
+/// a scenario without goals makes no drill.
 pub(crate) fn try_arrange(
     incident: &Source,
     setting: Setting<'_>,
 ) -> Result<Result<Arranged, String>, String> {
     if setting.is_as_written() {
-        return Ok(Ok(incident.clone().into()));
+        let scenario = load(incident, setting.seed, setting.set)?;
+        if !scenario.playbook.victory.is_empty() {
+            return Ok(Ok(incident.clone().into()));
+        }
+        let name = escaped(&scenario.name);
+        let refusal = |why| format!("`{name}` makes no drill: {why}");
+        return Ok(drill::arrange(&scenario, setting).map_err(refusal));
     }
     let loaded = open_rehearsal(incident, None, &[])?;
     let trial = brief(setting)?;

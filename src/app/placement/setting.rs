@@ -5,11 +5,13 @@ use std::path::Path;
 
 use crate::app::options::focus::VICTIMS;
 use crate::rehearsal::Mode;
-use crate::scenario::Source;
+use crate::scenario::drill::Drill;
 use crate::scenario::transplant::twist::Twist;
+use crate::scenario::{Scenario, Source};
 use crate::secrets;
 use crate::session::Trials;
 
+use crate::app::placement::open_rehearsal;
 use crate::app::placement::opening::Opening;
 
 /// The host scenario, variant, seed and overrides for an incident.
@@ -51,6 +53,7 @@ pub(crate) enum Detail<'a> {
 }
 
 /// An incident as it happens in a [`Setting`].
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Arranged {
     pub(crate) source: Source,
     pub(crate) trials: Option<Trials>,
@@ -61,6 +64,23 @@ pub(crate) struct Arranged {
     pub(crate) twist: Option<String>,
     /// Whether the twist makes the incident's own solution fail.
     pub(crate) defeats_usual: bool,
+    /// Whether it was made from a scenario without goals.
+    pub(super) is_drill: bool,
+}
+
+impl Arranged {
+    /// Loads it with the `seed` and `set` of its setting. The error is ready to print.
+    pub(crate) fn open(&self, seed: Option<u64>, set: &[String]) -> Result<Scenario, String> {
+        open_rehearsal(&self.source, seed, &self.remaining(set))
+    }
+
+    /// The values of `--set` that are not part of its text.
+    pub(crate) fn remaining(&self, set: &[String]) -> Vec<String> {
+        let remaining = set
+            .iter()
+            .filter(|it| !(self.is_drill && Drill::includes(it)));
+        remaining.cloned().collect()
+    }
 }
 
 impl From<Source> for Arranged {
@@ -72,6 +92,7 @@ impl From<Source> for Arranged {
             is_quickened: false,
             twist: None,
             defeats_usual: false,
+            is_drill: false,
         }
     }
 }

@@ -215,7 +215,7 @@ impl<'a> Trial<'a> {
             solved.playbook().unavoidable
         };
         Ok(Arranged {
-            trials: Some(solved.into_trials(&idle, unavoidable)),
+            trials: Some(idle.into_trials(Some(solved), unavoidable)),
             opening,
             is_quickened: self.is_quickened(),
             ..incident.on(&self.host, &victims).into()

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::RecordArgs;
-use crate::app::placement::{begin, open_rehearsal, own_cluster, replay_command};
+use crate::app::placement::{begin, own_cluster, replay_command};
 use crate::compact::Sort;
 use crate::os::input::{self, FileKind};
 use crate::os::{Exit, print_error};
@@ -40,7 +40,7 @@ pub(super) fn begin_rehearsal(args: &RecordArgs, mode: Mode) -> Result<Session, 
     let cluster = &args.cluster;
     let setting = cluster.setting(seed, set);
     let arranged = own_cluster::arrange(&select::one(&args.scenario)?, setting)?;
-    let scenario = open_rehearsal(&arranged.source, seed, set)?;
+    let scenario = arranged.open(seed, set)?;
     let mut session = begin(&scenario, Some(mode))?;
     let mut arguments = setting.arguments(&args.scenario.display().to_string(), &arranged);
     if cluster.variant == Some(0) {

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use super::{Format, RehearseArgs, publish};
-use crate::app::placement::open_rehearsal;
 use crate::app::placement::setting::Arranged;
 use crate::app::refuse;
 use crate::insight::observation::events::message::count;
@@ -16,7 +15,6 @@ use crate::rehearsal::debrief::page::Page;
 use crate::rehearsal::log::Kind;
 use crate::rehearsal::result_note::ResultNote;
 use crate::rehearsal::script::{self, ScriptLine};
-use crate::report::summary::summarized;
 use crate::session::{Memory, Session};
 use crate::text::strings::escaped;
 
@@ -28,7 +26,7 @@ pub(super) fn run(
     arranged: Arranged,
 ) -> Result<Exit, Exit> {
     let set = args.overrides();
-    let scenario = open_rehearsal(&arranged.source, seed, &set).map_err(refuse)?;
+    let scenario = arranged.open(seed, &set).map_err(refuse)?;
     let (lines, note) = match &args.script {
         Some(path) => read_script(path).map_err(refuse)?,
         None => (Vec::new(), None),
@@ -36,6 +34,7 @@ pub(super) fn run(
     let file = args.open_debrief(scenario.files().iter().chain(&args.script))?;
     let mut session = Session::open(scenario, Memory::ForwardsOnly);
     session.set_mode(args.mode.unwrap_or_default());
+    session.keep_forks();
     session.set_replay(replay);
     session.set_trials(arranged.trials);
     session.expect_failed_inspections();
@@ -47,9 +46,7 @@ pub(super) fn run(
         drop(progress);
         return Err(refuse(format!("error: {problem}")));
     }
-    let debrief = session
-        .compared_debrief()
-        .map(|it| summarized(it, &session));
+    let debrief = session.compared_debrief();
     drop(progress);
     // The files that commands read are known only now.
     protect_inputs(args.debrief.as_deref(), [])?;
@@ -104,6 +101,7 @@ const fn exit_of(verdict: Verdict) -> Exit {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::app::placement::open_rehearsal;
     use crate::scenario::Source;
 
     #[test]
@@ -112,7 +110,7 @@ mod tests {
         let scenario = open_rehearsal(&source, None, &[]).unwrap();
         let mut session = Session::open(scenario, Memory::ForwardsOnly);
         session.play(&[]).unwrap();
-        let debrief = summarized(session.debrief().unwrap(), &session);
+        let debrief = session.told_debrief().unwrap();
 
         let brief = Page::brief(&debrief);
         for part in [

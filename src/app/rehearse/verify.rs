@@ -13,7 +13,6 @@ use serde::Serialize;
 
 use super::Format;
 use crate::app::batch::pool::{self, Pool};
-use crate::app::placement::open_rehearsal;
 use crate::app::placement::own_cluster::try_arrange;
 use crate::app::placement::setting::Setting;
 use crate::app::{print, refuse};
@@ -169,7 +168,7 @@ fn play(job: &Job<'_>, mode: Mode) -> Result<Game, String> {
     let Setting { seed, set, .. } = job.setting;
     let (arranged, runs) = match try_arrange(job.incident, job.setting)? {
         Ok(arranged) => {
-            let scenario = open_rehearsal(&arranged.source, seed, set)?;
+            let scenario = arranged.open(seed, set)?;
             let runs = rows::of(&scenario, mode, arranged.trials.is_some(), job);
             (arranged, runs.map_err(|it| it.to_string())?)
         }

@@ -9,6 +9,7 @@ mod find;
 
 use std::rc::Rc;
 
+use super::findings::Findings;
 use super::fixes::verdict::EFFECT;
 use super::outcome::ReplayOutcome;
 use super::problem::TestedProblem;
@@ -18,7 +19,8 @@ use crate::compact::{Sort, push_new};
 use crate::experiment::effects::measures_of;
 use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
-use crate::rehearsal::log::Scheduled;
+use crate::insight::measurement::accounts::thresholds::is_remarkable;
+use crate::rehearsal::log::{Entry, Scheduled};
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
@@ -96,6 +98,18 @@ impl Action {
         self.effects().iter().any(Effect::is_felt)
     }
 
+    /// Whether it has a gain that is not paid for with a notable share of the `delivered` records,
+    /// as when a change keeps a producer from writing.
+    pub(crate) fn helps(&self, delivered: u64) -> bool {
+        let is_costly = |it: &Effect| {
+            it.figure == Figure::Missed
+                && !it.is_gain()
+                && is_remarkable(it.size() as u64, delivered)
+        };
+        self.credit == Credit::Needed
+            || (self.gain().is_some() && !self.effects().iter().any(is_costly))
+    }
+
     /// Compares the run with one `without` only this action, because its worth can depend on the
     /// later ones. `main` is the figure that the whole response has changed.
     fn revise(&mut self, main: Option<Figure>, scale: Scale<'_>, without: &ReplayOutcome) {
@@ -132,7 +146,13 @@ impl Action {
                 is_open: false,
                 ..first
             };
-            let later = scale.effect(first.figure, runs).unwrap_or(nothing);
+            // The later actions may only have met the goals later.
+            let sooner = scale.effect(Figure::Recovery, runs);
+            let sooner = sooner.filter(|_| first.figure == Figure::Outage);
+            let later = scale
+                .effect(first.figure, runs)
+                .or(sooner)
+                .unwrap_or(nothing);
             let change = (first.before - first.after) - (later.before - later.after);
             if later != nothing && later.is_gain() != first.is_gain() {
                 *effects = overall;
@@ -180,11 +200,37 @@ impl Response {
 
     /// The commands of the actions, as far as they can be told from causes without a replay.
     pub(super) fn commands(run: &Session, faults: &[Fault]) -> Vec<Scheduled> {
-        let actions = find::actions(run, faults, &[], &[]).into_iter();
+        let actions = find::actions(run, faults, &[], &[], run.now()).into_iter();
         actions
             .flat_map(|it| it.commands)
             .map(|it| it.command)
             .collect()
+    }
+
+    /// The actions of the whole timeline, for a run that has ended at its first page or later.
+    pub(crate) fn planned(run: &Session) -> Vec<Given> {
+        let summary = run.run_summary();
+        // Only replays can tell which of several commands are causes.
+        let mut findings = match run.timeline_times().filter(|&at| at <= run.now()).count() {
+            0 | 1 => Findings::untested(run, &summary),
+            _ => Findings::without_fixes(run, &summary),
+        };
+        let all = run.faults_until(SimTime::NEVER).into_iter();
+        findings.faults.extend(all.filter(|it| run.now() < it.at));
+        let actions = find::actions(
+            run,
+            &findings.faults,
+            &findings.problems,
+            &[],
+            SimTime::NEVER,
+        );
+        actions.into_iter().flat_map(|it| it.commands).collect()
+    }
+
+    /// The action that a typed command is part of.
+    pub(crate) fn action_of(&self, entry: &Entry) -> Option<&Action> {
+        let mut actions = self.actions.iter();
+        actions.find(|action| entry.scheduled.iter().any(|it| action.has(it)))
     }
 
     /// Whether a problem is only the rebalance after an action, whose credit includes that.
@@ -259,7 +305,7 @@ fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
 impl Replayer<'_> {
     pub(super) fn measure_actions(&mut self, problems: &[TestedProblem]) -> Response {
         let helpful = self.helpful(problems);
-        let mut actions = find::actions(self.run, &self.faults, problems, &helpful);
+        let mut actions = find::actions(self.run, &self.faults, problems, &helpful, self.run.now());
         if actions.is_empty() || (problems.is_empty() && self.run.follows_its_lesson()) {
             return Response::default();
         }
@@ -267,7 +313,8 @@ impl Replayer<'_> {
         self.purse.renew();
         let first = |count| -> Vec<_> { (0..actions.len()).map(|it| it < count).collect() };
         // A healthy run needs no other replay, unless it would have had a problem.
-        let counts = 0..if problems.is_empty() {
+        let is_attempt = self.run.is_attempt();
+        let counts = 0..if problems.is_empty() && !is_attempt {
             1
         } else {
             actions.len()
@@ -283,8 +330,10 @@ impl Replayer<'_> {
         let findings = unaided.iter().flat_map(|it| &it.findings);
         let leads = findings.filter(|it| it.role == Role::Problem);
         let leads: Vec<_> = leads.map(|it| ProblemHarm::of(it, it.main)).collect();
-        let averted = self.averted(&no_response, &leads, problems);
-        if problems.is_empty() && averted.is_empty() {
+        // A rehearsal knows its faults.
+        let harms = if is_attempt { &[][..] } else { &leads };
+        let averted = self.averted(&no_response, harms, problems);
+        if problems.is_empty() && averted.is_empty() && !is_attempt {
             return Response::default();
         }
 

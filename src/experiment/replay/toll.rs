@@ -9,12 +9,17 @@ use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Amounts, Class, ProblemHarm, Symptom};
 use crate::insight::measurement::accounts::thresholds::IN_HAND_MAX;
 use crate::insight::measurement::accounts::{Delivery, PartitionAccount, ProducerAccount};
+use crate::rehearsal::{Rehearsal, Verdict};
 use crate::session::Session;
+use crate::sim::time::{SimSpan, SimTime};
 
 /// Fewer records than this can differ with any change of timing.
 const RECORDS_MIN: f64 = 5.0;
 /// Late records that wait for up to this many seconds count as much as missed ones.
 const WAIT_AS_MISS: f64 = 60.0;
+
+/// The least change of a rehearsal's time to recovery that counts.
+pub(super) const RECOVERY_MIN: SimSpan = SimSpan::from_seconds(10);
 
 /// What the measures of a run do not say about its cost.
 pub(super) struct Toll {
@@ -26,6 +31,29 @@ pub(super) struct Toll {
     /// The replicas that are out of sync at the end.
     lacking_replicas: usize,
     seconds: f64,
+    /// `None` unless it is the attempt of a rehearsal, or a replay of one.
+    goals: Option<Goals>,
+}
+
+#[derive(Clone, Copy)]
+struct Goals {
+    /// `None` unless they hold at the end.
+    met_since: Option<SimTime>,
+    is_confirmed: bool,
+}
+
+impl Goals {
+    /// A win is final.
+    fn of(rehearsal: &Rehearsal, run: &Session) -> Self {
+        let confirmed = match run.verdict() {
+            Verdict::Won { since, .. } => Some(since),
+            _ => rehearsal.all_reached(run.now()),
+        };
+        Self {
+            met_since: confirmed.or(rehearsal.goals_met_since()),
+            is_confirmed: confirmed.is_some(),
+        }
+    }
 }
 
 struct Service {
@@ -39,6 +67,10 @@ struct Service {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub(crate) enum Figure {
+    /// 1 if a rehearsal's goals are not met at the end, and otherwise 0.
+    Outage,
+    /// The time from which they are met, in seconds.
+    Recovery,
     /// The records that were due without a response, and were not delivered.
     Missed,
     Late,
@@ -101,7 +133,7 @@ pub(crate) struct Effect {
     pub(crate) figure: Figure,
     pub(crate) before: f64,
     pub(crate) after: f64,
-    /// Whether only the end of the run has kept `before` from growing.
+    /// Whether only the end of the run has kept the larger value from growing.
     pub(crate) is_open: bool,
     /// Whether it is that of a coarse copy.
     pub(crate) is_coarse: bool,
@@ -157,6 +189,10 @@ impl Toll {
                 .sum(),
             seconds_behind: periods.map(|it| it.to.since(it.from).as_seconds()).sum(),
             seconds: run.now().as_seconds().max(1.0),
+            goals: run
+                .rehearsal()
+                .filter(|_| run.is_attempt())
+                .map(|it| Goals::of(it, run)),
         }
     }
 
@@ -231,7 +267,10 @@ impl<'a> Scale<'a> {
     }
 
     pub(super) fn value(self, figure: Figure, run: &ReplayOutcome) -> f64 {
+        let met_since = run.toll.goals.map(|it| it.met_since);
         match figure {
+            Figure::Outage => f64::from(met_since == Some(None)),
+            Figure::Recovery => met_since.flatten().map_or(0.0, SimTime::as_seconds),
             Figure::Missed => self.missed(run) as f64,
             Figure::Late if !run.toll.has_paced_load() => 0.0,
             Figure::Late => (run.amount(Symptom::Late) + run.amount(Symptom::Backlogged)) as f64,
@@ -262,14 +301,23 @@ impl<'a> Scale<'a> {
             Figure::PeakLag => (0.05 * larger).max(RECORDS_MIN),
             Figure::SecondsBehind => (0.05 * larger).max(5.0),
             Figure::Abandoned => (0.1 * larger).max((IN_HAND_MAX + 1) as f64),
-            Figure::LackingReplicas => 1.0,
+            Figure::Outage | Figure::LackingReplicas => 1.0,
+            Figure::Recovery if before.min(after) == 0.0 => return None,
+            Figure::Recovery => RECOVERY_MIN.as_seconds(),
             _ => (0.1 * larger).max(1.0),
+        };
+        let is_open = match figure {
+            Figure::Recovery => runs[usize::from(before < after)]
+                .toll
+                .goals
+                .is_some_and(|it| !it.is_confirmed),
+            _ => figure.is_about_readers() && after < before && runs[0].toll.ends_behind,
         };
         let effect = Effect {
             figure,
             before,
             after,
-            is_open: figure.is_about_readers() && after < before && runs[0].toll.ends_behind,
+            is_open,
             is_coarse: runs.iter().any(|it| it.is_coarse),
         };
         // Records that get through at last reach their readers as a backlog, which is no cost.
@@ -286,9 +334,19 @@ impl<'a> Scale<'a> {
         measure == Some(Measure::PeakLag)
     }
 
+    /// What differs about a rehearsal's goals, and then about the harm.
+    pub(super) fn effects(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
+        let goals = [Figure::Outage, Figure::Recovery].map(|it| self.effect(it, runs));
+        goals
+            .into_iter()
+            .flatten()
+            .chain(self.harms(runs))
+            .collect()
+    }
+
     /// The first figure that differs, in the problem's own measure if that does. The first gain
     /// follows a cost, and every harm to records is listed.
-    pub(super) fn effects(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
+    fn harms(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
         use Figure as F;
         let mut figures = vec![
             F::Missed,

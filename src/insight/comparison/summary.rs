@@ -7,7 +7,7 @@ use crate::insight::Insight;
 use crate::insight::measurement::delay::ServiceLatency;
 use crate::insight::observation::measure::{Measure, Pair};
 use crate::insight::observation::metrics::reading::{Spread, of_topic};
-use crate::insight::observation::metrics::registry::consumer::{consumed, total_unread};
+use crate::insight::observation::metrics::registry::consumer::consumed;
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::Expectation;
 use crate::insight::verdict::expect::judge::Outcome;
@@ -57,17 +57,6 @@ impl Summary {
         summary.add_cluster(simulation, insight);
         summary.add_groups(simulation, insight);
         summary.add_transactions(simulation, insight);
-        summary
-    }
-
-    /// [`Summary::of`] for runs that end at different times.
-    pub(crate) fn of_attempt(simulation: &Simulation, insight: &Insight) -> Self {
-        let mut summary = Self::of(simulation, insight);
-        let reading = insight.reading(simulation);
-        for group in insight.groups() {
-            let lag = (Measure::Unread, total_unread(&reading, group));
-            summary.count(&Subject::Group(group.index), &[lag]);
-        }
         summary
     }
 

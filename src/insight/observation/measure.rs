@@ -106,9 +106,6 @@ measures! {
     Skew "max_over_mean" "max/mean" Ratio LESS 0.05;
     /// The lag in a group's account.
     Lag "lag" "lag" Count LESS 100.0;
-    /// It stands for lag between runs that end at different times. It counts from the consumers'
-    /// positions, so it does not depend on the time since their last commit.
-    Unread "lag" "unread" Count LESS 100.0;
     /// The largest lag so far.
     PeakLag "lag_peak" "peak lag" Count LESS 100.0;
     /// The longest time that a transaction was open, or has been so far.

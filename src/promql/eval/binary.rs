@@ -76,6 +76,15 @@ impl Binary {
         })
     }
 
+    /// The side whose values a comparison, `and` or `unless` lets through.
+    pub(super) fn filtered(&self) -> Option<&Node> {
+        match (self.operator, &self.sides) {
+            _ if self.computes => None,
+            (Operator::Or, _) => None,
+            (_, [Node::Number(_), side] | [side, _]) => Some(side),
+        }
+    }
+
     pub(super) fn eval(&self, context: &Context<'_>, at_ms: i64) -> Result<Value, String> {
         let left = context.value(&self.sides[0], at_ms)?;
         let vector = match (left, context.value(&self.sides[1], at_ms)?) {

@@ -3,9 +3,10 @@
 use serde::Serialize;
 
 use super::Debrief;
-use crate::insight::comparison::{Change, Measure, Summary, changes};
+use crate::insight::comparison::Measure;
+use crate::insight::run_summary::RunSummary;
 
-/// The result of one run in the comparison, up to its verdict.
+/// One run up to its verdict, with the counts of its summary.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct Outcome {
     pub(crate) run: &'static str,
@@ -13,37 +14,18 @@ pub(crate) struct Outcome {
     pub(crate) score: u32,
     /// Seconds from the page to recovery.
     pub(crate) recovery: Option<f64>,
-    /// Records that were refused by `send()` or failed.
-    pub(crate) failed: u64,
-    /// Records that were acknowledged and lost, or abandoned.
-    pub(crate) lost: u64,
-    pub(crate) duplicated: u64,
-    pub(crate) delayed: u64,
-    /// The changes from this run to the attempt, in measures that have no field above.
-    pub(crate) changes: Vec<Change>,
+    pub(super) failed: u64,
+    pub(super) never_sent: u64,
+    pub(super) abandoned: u64,
+    pub(super) lost: u64,
+    pub(super) duplicated: u64,
+    pub(super) delayed: u64,
+    pub(super) peak_lag: u64,
 }
 
-/// Measures that an [`Outcome`] has no field for, and that can be compared between runs of unequal
-/// length. A latency percentile cannot: like a topic's skew, it changes as
-/// healthy traffic goes on.
-const FURTHER: [Measure; 11] = [
-    Measure::Aborted,
-    Measure::Reordered,
-    Measure::Repeated,
-    Measure::OutOfOrder,
-    Measure::SplitKeys,
-    Measure::Hanging,
-    Measure::Timeouts,
-    Measure::Aborts,
-    Measure::Unsent,
-    Measure::Blocked,
-    Measure::Unread,
-];
-
 impl Outcome {
-    pub(crate) fn of(run: &'static str, debrief: &Debrief) -> Self {
+    pub(crate) fn of(run: &'static str, debrief: &Debrief, summary: &RunSummary) -> Self {
         let times = debrief.times;
-        let records = debrief.records;
         Self {
             run,
             verdict: debrief.verdict,
@@ -51,21 +33,13 @@ impl Outcome {
             recovery: times
                 .mitigate
                 .map(|at| at - times.page.unwrap_or(times.begins)),
-            failed: records.refused + records.failed,
-            lost: records.lost + records.abandoned,
-            duplicated: records.duplicated,
-            delayed: records.delayed,
-            changes: Vec::new(),
-        }
-    }
-
-    /// This outcome with the changes from its run to the attempt.
-    pub(crate) fn compared(&self, run: &Summary, attempt: &Summary) -> Self {
-        let mut changes = changes(run, attempt);
-        changes.retain(|change| change.measure().is_some_and(|it| FURTHER.contains(&it)));
-        Self {
-            changes,
-            ..self.clone()
+            failed: summary.count(Measure::Failed),
+            never_sent: summary.count(Measure::NeverSent),
+            abandoned: summary.count(Measure::Abandoned),
+            lost: summary.count(Measure::Lost),
+            duplicated: summary.count(Measure::Duplicated),
+            delayed: summary.count(Measure::Late),
+            peak_lag: summary.count(Measure::PeakLag),
         }
     }
 }

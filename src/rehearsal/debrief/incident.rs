@@ -1,9 +1,7 @@
-//! What happened, as a debrief lists it: key times, pages, goals, records, faults and warnings.
+//! What happened, as a debrief lists it: key times, pages and goals.
 
 use serde::Serialize;
 
-use crate::insight::Insight;
-use crate::insight::observation::ledger::Account;
 use crate::insight::verdict::expect::judge::quantity;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Check, Predicate};
@@ -51,50 +49,6 @@ pub struct GoalLine {
     /// What the goal needs and its last value, if it has one.
     #[serde(skip)]
     pub(crate) condition: Option<String>,
-}
-
-/// Record counts by outcome.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Records {
-    /// Accepted by `send()`.
-    pub sent: u64,
-    /// Reported to the application as delivered.
-    pub acknowledged: u64,
-    /// Acknowledged, but not in the partition's log.
-    pub lost: u64,
-    /// Pending when their process exited, and not in the log.
-    pub abandoned: u64,
-    /// Extra copies in the log.
-    pub duplicated: u64,
-    /// Acknowledged later than the objective allows.
-    pub(crate) delayed: u64,
-    /// Refused by `send()`, and dropped by the application.
-    pub refused: u64,
-    /// Reported to their callback as failed.
-    pub failed: u64,
-    /// Appended after a record that was sent later.
-    pub reordered: u64,
-    /// Pending: neither acknowledged nor failed yet.
-    pub under_way: u64,
-}
-
-/// A command of the scenario's timeline, or the start of a client.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct FaultLine {
-    /// Seconds since the start of the run.
-    pub at: f64,
-    /// What happened.
-    pub text: String,
-    /// For a release, what it changes in Kafka's terms.
-    #[serde(skip)]
-    pub(crate) release: Option<String>,
-}
-
-/// The first time that a warning was raised.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub(crate) struct WarningLine {
-    pub(crate) at: f64,
-    pub(crate) text: String,
 }
 
 pub(super) fn times(rehearsal: &Rehearsal, entries: &[Entry], verdict: Verdict) -> Times {
@@ -165,33 +119,11 @@ fn condition(check: &Check, state: GoalState) -> Option<String> {
             format!("there was {}", if seen < 1.0 { "none" } else { "one" })
         }
         Predicate::Event(..) => format!("there were {}", number::signed_count(seen)),
-        Predicate::Alert(_) | Predicate::Warning(_) | Predicate::Rule(_) => return None,
+        Predicate::Alert(_)
+        | Predicate::Warning(_)
+        | Predicate::Rule(_)
+        | Predicate::Healthy(_) => return None,
     };
     let brief = state.since.map_or("", |_| ", but not for long enough");
     Some(format!("needs {}; at the end {seen}{brief}", check.text))
-}
-
-pub(super) fn records(account: &Account, rehearsal: &Rehearsal) -> Records {
-    let tally = &account.tally;
-    Records {
-        sent: account.sent,
-        acknowledged: tally.acknowledged(),
-        lost: tally.acknowledged_lost + rehearsal.deleted,
-        abandoned: tally.abandoned_absent,
-        duplicated: tally.duplicated,
-        delayed: rehearsal.late,
-        refused: tally.refused,
-        failed: tally.failed(),
-        reordered: tally.reordered,
-        under_way: account.under_way,
-    }
-}
-
-pub(super) fn warnings(insight: &Insight) -> Vec<WarningLine> {
-    let warnings = insight.warnings().all().iter();
-    let lines = warnings.map(|warning| WarningLine {
-        at: warning.first.as_seconds(),
-        text: warning.history.periods[0].text.to_string(),
-    });
-    lines.collect()
 }

@@ -1,7 +1,7 @@
 //! A rehearsal's debrief as a list of typed lines, which is rendered as Markdown or as plain text
 //! for a terminal.
 
-use crate::rehearsal::handover::Handover;
+use crate::rehearsal::handover::{Handover, Standing};
 use crate::text::columns::Columns;
 use crate::text::strings::{append, escaped};
 use crate::text::wrap;
@@ -14,9 +14,7 @@ pub(crate) enum Role {
     Heading,
     Text,
     Item,
-    /// The cause of the line before.
-    Link,
-    /// Shown as it is: a command, or a row of the summary.
+    /// Shown as it is: a row of the summary or the timeline.
     Code,
     /// A table row, with padded cells between `|`.
     Row,
@@ -33,7 +31,6 @@ impl Role {
         match self {
             Self::Item | Self::FirstCell => "- ",
             Self::Cell => "    ",
-            Self::Link => "  ← ",
             _ => "",
         }
     }
@@ -75,7 +72,7 @@ impl Page {
     }
 
     /// The first row is the header.
-    pub(super) fn table<const N: usize>(&mut self, rows: &[[String; N]]) {
+    pub(super) fn table(&mut self, rows: &[Vec<String>]) {
         let columns = Columns::by_characters(rows);
         for (index, row) in rows.iter().enumerate() {
             self.push(Role::Row, columns.line(row, "|"));
@@ -87,27 +84,31 @@ impl Page {
     }
 
     /// A section whose lines are shown as they are, unless it has none.
-    pub(super) fn verbatim(&mut self, title: &str, lines: &[String]) {
-        if lines.is_empty() {
+    pub(super) fn verbatim(&mut self, title: &str, text: &str) {
+        if text.is_empty() {
             return;
         }
         self.heading(title);
         self.push(Role::Markup, "```text");
-        for line in lines {
+        for line in text.lines() {
             self.push(Role::Code, line);
         }
         self.push(Role::Markup, "```");
     }
 
-    /// A table in Markdown, and a list on a terminal.
+    /// A table in Markdown, and a list on a terminal. The timeline tells what is unfinished.
     pub(super) fn handover(&mut self, handover: &Handover) {
         self.heading("Handover");
-        if handover.rows().is_empty() {
+        let rows = handover.rows().iter();
+        let rows: Vec<_> = rows
+            .filter(|it| it.standing != Standing::Unfinished)
+            .collect();
+        if rows.is_empty() {
             return self.paragraph(Handover::EMPTY);
         }
         self.push(Role::Markup, format!("|{}|", Handover::COLUMNS.join("|")));
         self.push(Role::Markup, "|---|---|---|---|");
-        for row in handover.rows() {
+        for row in rows {
             let cells = row.cells();
             // In a table, a pipe needs an escape inside code too.
             let literals = cells.iter().map(|it| {
@@ -159,7 +160,7 @@ impl Page {
             let line = match role {
                 Role::Title => format!("# {}", literal(text)),
                 Role::Heading => format!("## {text}"),
-                Role::Text | Role::Item | Role::Link => literal(text),
+                Role::Text | Role::Item => literal(text),
                 Role::Row => format!("|{text}|"),
                 Role::Code | Role::Markup => text.clone(),
                 Role::FirstCell | Role::Cell => continue,

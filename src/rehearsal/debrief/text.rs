@@ -1,55 +1,59 @@
-//! Writes the sections of a rehearsal's debrief for the terminal or Markdown: verdict, comparison,
-//! response times, goals, records and timeline.
+//! Writes the sections of a rehearsal's debrief for the terminal or Markdown.
 
+use super::comparison::Outcome;
 use super::page::{Page, Role};
-use super::{Debrief, chain_lines, verdict_text};
-use crate::command::units::show_duration;
+use super::{Debrief, Rendered, verdict_text};
 use crate::compact::Sort;
 use crate::rehearsal::handover::{Row, Standing, code};
 use crate::rehearsal::playbook::Twist;
 use crate::rehearsal::score;
-use crate::text::number::{count, signed_count};
+use crate::text::number::count;
 use crate::text::strings::fold_rest;
 
 const MORE: &str = "`--verbose` or `--debrief FILE` gives the whole debrief.";
 /// The most unmet goals that the opening names.
 const UNMET_MAX: usize = 3;
-/// The most warnings that are listed.
-const WARNINGS_MAX: usize = 12;
-/// The most changes that are listed for each run of the comparison.
-const CHANGES_MAX: usize = 4;
+
+type Column = (&'static str, fn(&Outcome) -> u64);
+
+/// The columns of the comparison that are shown if a run has something in them.
+const COUNTS: [Column; 6] = [
+    ("Failed", |it| it.failed),
+    ("Never sent", |it| it.never_sent),
+    ("Abandoned", |it| it.abandoned),
+    ("Lost", |it| it.lost),
+    ("Dupl.", |it| it.duplicated),
+    ("Late", |it| it.delayed),
+];
 
 impl Page {
     /// The whole debrief.
     pub(crate) fn of(debrief: &Debrief) -> Self {
-        Self::result(debrief).followed_by_all(debrief)
-    }
-
-    /// The whole debrief for a screen, whose first page names the cause too.
-    pub(crate) fn for_screen(debrief: &Debrief) -> Self {
         let mut page = Self::result(debrief);
-        page.short_cause(debrief);
-        page.followed_by_all(debrief)
+        page.cause(debrief, |it| it);
+        page.changes(debrief);
+        page.rendered("Summary", debrief.summary.as_ref(), |it| &it.text);
+        page.rendered("Timeline", debrief.timeline.as_ref(), |it| &it.text);
+        page.comparison(debrief);
+        page.handover(&debrief.handover);
+        page.replay(debrief);
+        page
     }
 
-    /// About one screen, for a terminal.
+    /// About one screen, for a terminal. The timeline stands in for a cause that nobody described.
     pub(crate) fn brief(debrief: &Debrief) -> String {
-        let summary = debrief.summary.as_ref().map_or("", |it| &it.brief_text);
         let mut page = Self::result(debrief);
-        page.short_cause(debrief);
-        page.changes_and_summary(debrief, summary);
+        page.cause(debrief, |it| it.split_inclusive(". ").next().unwrap_or(it));
+        page.changes(debrief);
+        page.rendered("Summary", debrief.summary.as_ref(), |it| &it.brief_text);
+        let timeline = debrief
+            .timeline
+            .as_ref()
+            .filter(|_| debrief.cause.is_empty());
+        page.rendered("Timeline", timeline, |it| &it.brief_text);
         page.replay(debrief);
         page.paragraph(MORE);
         page.compact()
-    }
-
-    fn followed_by_all(mut self, debrief: &Debrief) -> Self {
-        let summary = debrief.summary.as_ref().map_or("", |it| &it.text);
-        self.changes_and_summary(debrief, summary);
-        self.cause(debrief);
-        self.replay(debrief);
-        details(debrief, &mut self);
-        self
     }
 
     /// The verdict, the score and the diagnosis.
@@ -70,51 +74,91 @@ impl Page {
         let name = code(&debrief.scenario);
         let twist = described_twist(debrief);
         let with = twist.map_or_else(String::new, |it| format!(" with {}", code(&it.name)));
-        page.paragraph(format!(
-            "Scenario {name}{with}, seed {seed}, {mode} mode. {score}."
-        ));
+        page.push(
+            Role::Text,
+            format!("Scenario {name}{with}, seed {seed}, {mode} mode. {score}."),
+        );
         if let Some(line) = diagnosis(debrief) {
-            page.paragraph(line);
+            page.push(Role::Text, line);
         }
         page
     }
 
-    /// The first sentences of the cause and of the twist.
-    fn short_cause(&mut self, debrief: &Debrief) {
+    /// A `part` of what the authors say about the cause and the twist.
+    fn cause(&mut self, debrief: &Debrief, part: fn(&str) -> &str) {
         let twist = described_twist(debrief).map_or("", |it| &it.description);
-        for (label, text) in [("Root cause", debrief.cause.as_str()), ("Twist", twist)] {
-            if let Some(sentence) = text.split_inclusive(". ").next() {
-                self.push(
-                    Role::Text,
-                    format!("{label}: {}", sentence.replace('\n', " ").trim()),
-                );
+        let twist_label = if debrief.ended_before_twist {
+            "Twist, which had yet to play out"
+        } else {
+            "Twist"
+        };
+        for (label, text) in [("Root cause", debrief.cause.as_str()), (twist_label, twist)] {
+            if !text.is_empty() {
+                self.paragraph(format!("{label}: {}", part(text).replace('\n', " ").trim()));
             }
         }
     }
 
-    fn changes_and_summary(&mut self, debrief: &Debrief, summary: &str) {
+    fn changes(&mut self, debrief: &Debrief) {
         let changes = changes(debrief);
         if !changes.is_empty() {
-            list("What to change", &changes, self);
+            self.heading("What to change");
         }
-        let summary: Vec<_> = summary.lines().map(str::to_owned).collect();
-        self.verbatim("Summary", &summary);
+        for change in changes {
+            self.item(change);
+        }
     }
 
-    fn cause(&mut self, debrief: &Debrief) {
-        if !debrief.cause.is_empty() {
-            self.heading("Root cause");
+    fn rendered(&mut self, title: &str, part: Option<&Rendered>, form: fn(&Rendered) -> &String) {
+        self.verbatim(title, part.map_or("", |it| form(it)));
+    }
+
+    fn comparison(&mut self, debrief: &Debrief) {
+        let runs = &debrief.comparison;
+        if runs.len() < 2 {
+            return;
         }
-        for line in debrief.cause.lines() {
-            self.push(Role::Text, line);
+        let mut counts = COUNTS.to_vec();
+        counts.retain(|(_, value)| runs.iter().any(|it| value(it) > 0));
+        // Every group has some lag, so it tells something only if a response has cut it.
+        if runs.iter().any(|it| 2 * it.peak_lag < runs[1].peak_lag) {
+            counts.push(("Peak lag", |it| it.peak_lag));
         }
 
-        if let Some(twist) = described_twist(debrief) {
-            self.heading(&format!("Twist: {}", twist.name));
-            if debrief.ended_before_twist {
-                self.paragraph("You stopped before it had played out. In a full rehearsal:");
+        let header = ["", "Result", "Score", "Recovery"].into_iter();
+        let header = header.chain(counts.iter().map(|it| it.0));
+        let mut rows = vec![header.map(str::to_owned).collect()];
+        for (index, run) in runs.iter().enumerate() {
+            let score = (index > 0 || debrief.is_scored).then(|| run.score.to_string());
+            let recovery = run.recovery.map(|it| format!("{it:.0} s"));
+            let mut row = vec![
+                run.run.to_owned(),
+                run.verdict.to_owned(),
+                score.unwrap_or_else(|| "none".to_owned()),
+                recovery.unwrap_or_else(|| "none".to_owned()),
+            ];
+            row.extend(counts.iter().map(|(_, value)| count(value(run))));
+            rows.push(row);
+        }
+        self.heading("Comparison");
+        self.table(&rows);
+        self.paragraph("Recovery counts from the page. Each run counts records until its result,");
+        self.push(
+            Role::Text,
+            "and the timeline's replays until that of this attempt.",
+        );
+        debrief
+            .focus
+            .iter()
+            .for_each(|it| self.push(Role::Text, it));
+        for (label, lines) in [
+            ("Reference", &debrief.solution),
+            ("Does not work", &debrief.trap),
+        ] {
+            let lines: Vec<_> = lines.iter().map(|it| code(it)).collect();
+            if !lines.is_empty() {
+                self.push(Role::Text, format!("{label}: {}.", lines.join("; ")));
             }
-            self.push(Role::Text, &twist.description);
         }
     }
 
@@ -130,36 +174,18 @@ fn described_twist(debrief: &Debrief) -> Option<&Twist> {
     twist.filter(|it| !it.description.is_empty())
 }
 
-fn details(debrief: &Debrief, page: &mut Page) {
-    let clock = debrief.clock;
-    page.handover(&debrief.handover);
-    comparison(debrief, page);
-    debrief.focus.iter().for_each(|it| page.paragraph(it));
-    times(debrief, page);
-    goals(debrief, page);
-
-    damage(debrief, page);
-    let actions = debrief.inputs.iter();
-    let actions =
-        actions.map(|it| format!("{}: {} ({})", clock.show(it.at), code(&it.line), it.kind));
-    list("Operator actions", &actions.collect::<Vec<_>>(), page);
-    if !debrief.replies.is_empty() {
-        list("Replies", &debrief.replies, page);
-    }
-    if !debrief.failures.is_empty() {
-        list("Script lines that failed", &debrief.failures, page);
-    }
-    timeline(debrief, page);
-    page.verbatim("Reference solution", &debrief.solution);
-    page.verbatim("Common fix that does not work", &debrief.trap);
-}
-
 /// The goals that a lost attempt has missed, and the mistakes.
 fn changes(debrief: &Debrief) -> Vec<String> {
     let unmet = debrief.goals.iter().filter(|it| !it.is_reached);
-    let mut changes: Vec<_> = unmet
-        .map(|it| format!("Goal not met: {}", it.name))
-        .collect();
+    let line = |goal: &super::GoalLine| {
+        let condition = goal.condition.as_ref().map(|it| format!(" ({it})"));
+        format!(
+            "Goal not met: {}{}",
+            goal.name,
+            condition.unwrap_or_default()
+        )
+    };
+    let mut changes: Vec<_> = unmet.map(line).collect();
     fold_rest(&mut changes, UNMET_MAX, |more| {
         format!("and {more} more goals")
     });
@@ -178,6 +204,12 @@ fn changes(debrief: &Debrief) -> Vec<String> {
         changes.extend(obstructions.map(Row::cause));
         changes.extend_from_slice(&debrief.mistakes);
     }
+    changes.extend(
+        debrief
+            .failures
+            .iter()
+            .map(|it| format!("In the script, {it}")),
+    );
     changes
 }
 
@@ -193,231 +225,4 @@ fn diagnosis(debrief: &Debrief) -> Option<String> {
         None => return None,
     };
     Some(format!("Diagnosis: {named}{judgement}."))
-}
-
-fn comparison(debrief: &Debrief, page: &mut Page) {
-    if debrief.comparison.len() < 2 {
-        return;
-    }
-    let header = [
-        "", "Result", "Score", "Recovery", "Failed", "Lost", "Dupl.", "Late",
-    ];
-    let mut rows = vec![header.map(str::to_owned)];
-    for (index, run) in debrief.comparison.iter().enumerate() {
-        let is_scored = index > 0 || debrief.is_scored;
-        rows.push([
-            run.run.to_owned(),
-            run.verdict.to_owned(),
-            if is_scored {
-                run.score.to_string()
-            } else {
-                "none".to_owned()
-            },
-            run.recovery
-                .map_or_else(|| "never".to_owned(), |it| format!("{it:.0} s")),
-            count(run.failed),
-            count(run.lost),
-            count(run.duplicated),
-            count(run.delayed),
-        ]);
-    }
-    page.heading("Comparison");
-    page.table(&rows);
-    page.paragraph("Recovery counts from the page, and records up to each run's result.");
-    let late = match debrief.objective.map(show_duration) {
-        Some(within) => {
-            format!("Unlike the summary, Late counts only acknowledgements slower than {within}.")
-        }
-        None => "Late is always 0, because the scenario has no objective.".to_owned(),
-    };
-    page.paragraph(&late);
-    for other in debrief
-        .comparison
-        .iter()
-        .filter(|it| !it.changes.is_empty())
-    {
-        let changes = other.changes.iter().take(CHANGES_MAX);
-        let changes: Vec<_> = changes.map(|it| it.text("→")).collect();
-        let name = other.run;
-        page.paragraph(format!(
-            "From {name} to this attempt: {}.",
-            changes.join(", ")
-        ));
-    }
-}
-
-/// Formats a time, with its offset from the first page.
-fn since_page(debrief: &Debrief, value: Option<f64>) -> String {
-    let clock = debrief.clock;
-    match (value, debrief.times.page) {
-        (Some(value), Some(page)) => {
-            format!(
-                "{} ({:+.1} s after the page)",
-                clock.show(value),
-                value - page
-            )
-        }
-        (Some(value), None) => clock.show(value),
-        (None, _) => "never".to_owned(),
-    }
-}
-
-fn times(debrief: &Debrief, page: &mut Page) {
-    let Debrief { times, clock, .. } = debrief;
-    let paged = times.page.map_or_else(
-        || "never".to_owned(),
-        |at| {
-            let since = at - times.begins;
-            let at = clock.show(at);
-            format!("{at} ({since:.1} s after the incident began)")
-        },
-    );
-    let [detect, mitigate] = [times.detect, times.mitigate].map(|it| since_page(debrief, it));
-    page.heading("Response times");
-    page.item(format!("Time to page: {paged}"));
-    page.item(format!("Time to detect: {detect}"));
-    page.item(format!("Time to mitigate: {mitigate}"));
-    page.item(format!("Deadline: {}", clock.show(times.deadline)));
-    for line in &debrief.pages {
-        let resolved = line.resolved.map_or_else(
-            || "still firing".to_owned(),
-            |at| format!("resolved at {}", clock.show(at)),
-        );
-        let alert = &line.alert;
-        let fired = clock.show(line.fired);
-        page.item(format!("Alert {alert}: fired at {fired}, {resolved}"));
-    }
-}
-
-/// Lists the victory goals and the playbook's requirements.
-fn goals(debrief: &Debrief, page: &mut Page) {
-    page.heading("Goals");
-    for goal in &debrief.goals {
-        let mark = if goal.is_reached { "x" } else { " " };
-        let condition = goal.condition.as_ref();
-        let unmet = condition
-            .filter(|_| !goal.is_reached)
-            .map(|it| format!(" ({it})"));
-        page.item(format!(
-            "[{mark}] {}{}",
-            goal.name,
-            unmet.unwrap_or_default()
-        ));
-    }
-    for (requirement, step) in debrief.requirements.iter().zip(&debrief.steps) {
-        let mark = if step.is_complete || step.is_waived {
-            "x"
-        } else {
-            " "
-        };
-        let when = match (
-            requirement.done.map(|it| debrief.clock.show(it)),
-            requirement.is_missed,
-        ) {
-            (Some(done), _) if step.is_misdiagnosed => {
-                format!("tried at {done}, but the diagnosis was wrong")
-            }
-            (Some(done), _) if !step.is_complete => {
-                format!("tried at {done}, but the goals were not met")
-            }
-            (Some(done), false) => format!("done at {done}"),
-            (Some(done), true) => format!("done too late, at {done}"),
-            (None, true) => "missed".to_owned(),
-            (None, false) if step.is_waived => "waived: the goals were met without it".to_owned(),
-            (None, false) if step.is_complete => "done after the result".to_owned(),
-            (None, false) => "not done".to_owned(),
-        };
-        let step_text = Some(step.say.trim_end_matches('.')).filter(|it| !it.is_empty());
-        let what = step_text.unwrap_or(&requirement.what);
-        let command = step.command.as_deref();
-        let command = command.map_or_else(String::new, |it| format!(": {}", code(it)));
-        page.item(format!("[{mark}] playbook: {what}, {when}{command}"));
-    }
-}
-
-fn damage(debrief: &Debrief, page: &mut Page) {
-    let unavoidable = debrief.unavoidable;
-    let withheld = debrief.handover.withheld;
-    let records = &debrief.records;
-    let lines = [
-        ("sent", records.sent),
-        ("acknowledged", records.acknowledged),
-        ("acknowledged but lost", records.lost),
-        ("abandoned at exit", records.abandoned),
-        ("duplicated", records.duplicated),
-        ("out of order", records.reordered),
-        ("delayed", records.delayed),
-        ("refused by send()", records.refused),
-        ("failed", records.failed),
-        ("pending", records.under_way),
-    ];
-    let mut rows = vec![["Outcome", "Records"].map(str::to_owned)];
-    rows.extend(lines.map(|(what, records)| [what.to_owned(), count(records)]));
-    if withheld > 0 {
-        rows.push(["kept from being sent".to_owned(), count(withheld)]);
-    }
-    page.heading("Records");
-    page.table(&rows);
-    let Some(budget) = &debrief.budget else {
-        return;
-    };
-    page.paragraph(format!(
-        "Error budget: {} of {} records count as bad, {} allowed ({:.0}% used).",
-        count(budget.bad),
-        count(budget.records),
-        signed_count(budget.allowed),
-        budget.used() * 100.0
-    ));
-    if unavoidable > 0 {
-        let exempt = match unavoidable {
-            1 => "One bad record is".to_owned(),
-            _ => format!("Up to {} bad records are", count(unavoidable)),
-        };
-        let why = "not counted: the reference solution has as many";
-        page.push(Role::Text, format!("{exempt} {why}."));
-    }
-}
-
-fn list(title: &str, items: &[String], page: &mut Page) {
-    page.heading(title);
-    if items.is_empty() {
-        page.paragraph("Nothing.");
-    }
-    for item in items {
-        page.item(item);
-    }
-}
-
-fn timeline(debrief: &Debrief, page: &mut Page) {
-    let item = |at: f64, text: &String| vec![format!("{}: {text}", debrief.clock.show(at))];
-    let faults = debrief.faults.iter();
-    let faults = faults.map(|it| item(it.at, it.release.as_ref().unwrap_or(&it.text)));
-    let chains = debrief
-        .chains
-        .iter()
-        .map(|it| chain_lines(it, debrief.clock));
-    let warnings = debrief.warnings.iter();
-    let mut warnings: Vec<_> = warnings.map(|it| item(it.at, &it.text)).collect();
-    if let Some(more @ 1..) = warnings.len().checked_sub(WARNINGS_MAX) {
-        warnings.truncate(WARNINGS_MAX);
-        warnings.push(vec![format!("and {more} more")]);
-    }
-    let parts = [
-        ("Faults and routine changes:", faults.collect()),
-        ("Warnings, by time first raised:", warnings),
-        (
-            "Causal chain, from the page to the fault:",
-            chains.collect(),
-        ),
-    ];
-    for (index, (title, items)) in parts.iter().filter(|it| !it.1.is_empty()).enumerate() {
-        if index == 0 {
-            page.heading("Timeline");
-        }
-        page.paragraph(title);
-        page.space();
-        for (depth, text) in items.iter().flat_map(|it| it.iter().enumerate()) {
-            page.push(if depth == 0 { Role::Item } else { Role::Link }, text);
-        }
-    }
 }

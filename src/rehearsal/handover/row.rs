@@ -16,9 +16,7 @@ const SHOWN_MAX: usize = 3;
 pub(super) enum Scoring {
     /// There are no points.
     Maintenance,
-    /// Without a recovery, no replay can show whether a change was needed.
-    Provisional,
-    Final,
+    Points,
 }
 
 /// How a part counts in a runbook.
@@ -54,7 +52,7 @@ pub(crate) struct Row {
     pub(crate) is_lasting: bool,
     #[serde(skip)]
     gravity: Gravity,
-    /// Whether no faster recovery can excuse it: it leaves something stopped, holds back a healthy
+    /// Whether no gain can excuse it: it leaves something stopped, holds back a healthy
     /// producer, or hits several brokers or services at once.
     #[serde(skip)]
     pub(super) is_certain: bool,
@@ -124,7 +122,7 @@ impl Row {
         row
     }
 
-    /// Whether a faster recovery would excuse it.
+    /// Whether a gain would excuse it.
     pub(super) const fn is_doubtful(&self) -> bool {
         self.standing.is_needless() && !self.is_certain
     }
@@ -141,9 +139,6 @@ impl Row {
             (_, Standing::Obstruction) => standing.to_string(),
             _ if standing.points() == 0 => format!("none ({standing})"),
             _ if points == 0 => format!("counted above ({standing})"),
-            (Scoring::Provisional, _) if self.is_doubtful() => {
-                format!("{points} points ({standing}, unless a recovery needs it)")
-            }
             _ => format!("{points} points ({standing})"),
         };
     }

@@ -18,11 +18,11 @@ use crate::sim::command::property::{Property, PropertyOwner, RATE, Value};
 use crate::sim::command::tool::ToolProducer;
 use crate::sim::config::Peer;
 
-/// What a replay without a command has shown.
+/// What replays have shown about a command.
 #[derive(Clone, Debug)]
 pub(crate) enum Proof {
-    /// The recovery comes later, or not at all.
-    SpeedsRecovery,
+    /// The timeline credits it with a gain.
+    Helps,
     /// More records are lost, duplicated, reordered or skipped.
     ProtectsData,
     /// The goal with this name is met, which the attempt has missed.
@@ -61,10 +61,10 @@ impl Survey<'_> {
             builder.add_fault(&fault);
         }
         builder.add_loose_ends();
-        let scoring = match self.rehearsal.recovery {
-            _ if self.playbook().is_maintenance() => Scoring::Maintenance,
-            None => Scoring::Provisional,
-            Some(_) => Scoring::Final,
+        let scoring = if self.playbook().is_maintenance() {
+            Scoring::Maintenance
+        } else {
+            Scoring::Points
         };
         Handover {
             withheld,
@@ -82,13 +82,11 @@ impl Builder<'_> {
     fn revised(&self, entry: usize, standing: Standing) -> Standing {
         use Standing::{Containment, DiscardedRecords, Disruption, Unrelated, UnsentRecords};
 
-        let proof = self.proofs.iter().find(|it| it.0 == entry);
+        let proof = self.proofs.iter().rfind(|it| it.0 == entry);
         let is_single = self.survey.entries[entry].impact.is_single_change();
         match (proof.map(|it| &it.1), standing) {
-            (Some(Proof::SpeedsRecovery), Disruption | Unrelated) if is_single => {
-                Standing::Mitigation
-            }
-            (Some(Proof::SpeedsRecovery), Disruption | Unrelated) => Standing::Untested,
+            (Some(Proof::Helps), Disruption | Unrelated) if is_single => Standing::Mitigation,
+            (Some(Proof::Helps), Disruption | Unrelated) => Standing::Untested,
             (Some(Proof::ProtectsData), UnsentRecords | DiscardedRecords | Disruption) => {
                 Standing::Protection
             }
@@ -544,7 +542,7 @@ impl Builder<'_> {
             .differences()
             .filter(|it| matches!(it, Property::Setting(_, key) if key.contains(THROTTLED)))
         {
-            if survey.writer(property).is_none() {
+            if survey.writer(property).is_none() && !survey.struck.contains(property) {
                 self.add_difference(last_move, Standing::Throttle, property)
                     .require_intent_if(is_own_move);
             }

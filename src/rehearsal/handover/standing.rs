@@ -52,11 +52,11 @@ pub(crate) enum Standing {
     /// A pause of a producer, without which a replay harms more data.
     #[strum(to_string = "protects data, as a replay shows")]
     Protection,
-    /// One of several changes in a command without which a replay recovers later, or not at all.
-    #[strum(to_string = "in a needed command, not tested alone")]
+    /// One of several changes in a command that has helped.
+    #[strum(to_string = "in a command that helped, not tested alone")]
     Untested,
     /// The only change in such a command.
-    #[strum(to_string = "needed, as a replay shows")]
+    #[strum(to_string = "helped, as a replay shows")]
     Mitigation,
     #[strum(to_string = "handed over")]
     HandedOver,

@@ -42,7 +42,7 @@ impl Mark {
 
 impl SummaryTable {
     pub(crate) fn text(&self, style: Style) -> String {
-        self.text_within(COLUMNS, style)
+        self.draw(COLUMNS, style, |_| usize::MAX)
     }
 
     /// The table for a report of one screen. Only a row with a problem has a second line.
@@ -57,8 +57,14 @@ impl SummaryTable {
         self.draw(COLUMNS, style, lines_max)
     }
 
-    pub(super) fn text_within(&self, columns: usize, style: Style) -> String {
-        self.draw(columns, style, |_| usize::MAX)
+    /// The table for a debrief. A row that is fine has one clause, and batches have none.
+    pub(in crate::report) fn debrief_text(&self, columns: usize) -> String {
+        let mut table = self.clone();
+        table.rows.retain(|it| it.mark.is_some());
+        for row in table.rows.iter_mut().filter(|it| it.mark == Some(Mark::Ok)) {
+            row.clauses.truncate(1);
+        }
+        table.draw(columns, Style::default(), |_| usize::MAX)
     }
 
     fn draw(&self, columns: usize, style: Style, lines_max: fn(&Row) -> usize) -> String {

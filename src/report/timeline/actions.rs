@@ -35,13 +35,29 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
     }
 
     let may_harm = outlook.threats().any(|it| action.has(&it.commands[0]));
+    if may_harm && action.credit == Credit::Effects(Vec::new()) {
+        row.verdict = Some("no effect yet".to_owned());
+    } else {
+        credit(&mut row, action, clock);
+    }
+    row
+}
+
+/// Gives a row the verdict and the effects of its action.
+pub(super) fn credit(row: &mut Row, action: &Action, clock: Clock) {
     row.verdict = Some(match &action.credit {
-        Credit::Effects(effects) if effects.is_empty() && may_harm => "no effect yet".to_owned(),
         Credit::Effects(effects) if effects.is_empty() => "no effect".to_owned(),
         Credit::Effects(effects) => {
             row.effects.clone_from(effects);
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
             let remark = match &action.hindsight {
+                Some(Hindsight::Resized(later)) if later.figure == Figure::Outage => {
+                    " (as the later actions would have)".to_owned()
+                }
+                Some(Hindsight::Resized(later)) if later.figure != effects[0].figure => {
+                    let seconds = bounded(later, later.size().round() as u64);
+                    format!(" ({seconds} s sooner than the later actions alone)")
+                }
                 Some(Hindsight::Resized(later)) => match later.size().round() as u64 {
                     0 => " (none given the later actions)".to_owned(),
                     size => format!(" ({} given the later actions)", figure(later, size)),
@@ -60,7 +76,6 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
         Credit::Refused => "refused".to_owned(),
         Credit::Untested => "untested".to_owned(),
     });
-    row
 }
 
 /// `all` are the effects of its action.
@@ -73,6 +88,10 @@ fn phrase(effect: &Effect, all: &[Effect]) -> String {
         .iter()
         .any(|it| matches!(it.figure, Figure::Lost | Figure::Abandoned) && !it.is_gain());
     match (effect.figure, effect.is_gain()) {
+        (Figure::Outage, true) => "met the goals".to_owned(),
+        (Figure::Outage, false) => "broke a goal".to_owned(),
+        (Figure::Recovery, true) => format!("met the goals {seconds} s sooner"),
+        (Figure::Recovery, false) => format!("delayed the recovery by {seconds} s"),
         (Figure::Missed, true) if is_net && effect.is_coarse => format!("saved {records} net"),
         (Figure::Missed, false) if is_net && effect.is_coarse => format!("cost {records} net"),
         (Figure::Missed, true) if is_net => format!("saved a net {records}"),

@@ -78,6 +78,12 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             "common but ineffective fixes, in the format of `solution`; shown in the debrief",
         ),
         optional(
+            "response",
+            Kind::List(&Kind::Text),
+            "what was done in the real incident, in the format of `solution`; without a \
+             `solution`, the debrief compares with it. A drill sets it to the timeline's actions",
+        ),
+        optional(
             "variant",
             Kind::Whole(0, i64::MAX as i128),
             "set by `--variant`; above 0, logs have routine lines and an escalation must name \
@@ -99,7 +105,7 @@ pub(crate) static REHEARSAL: TableSpec = TableSpec {
             "begins",
             DURATION,
             "earliest time at which the outcome can be decided; defaults to the first timeline \
-             entry that is not `routine`",
+             entry that is not `routine`, or to the first rise of a load if that is earlier",
         ),
         optional(
             "deadline",
@@ -247,6 +253,12 @@ pub(crate) static VICTORY: TableSpec = TableSpec {
             "name",
             Kind::Text,
             "display name; generated from the condition by default",
+        ),
+        optional(
+            "healthy",
+            Kind::Text,
+            "a producer table whose records must not be late, fail or stay unsent, or a group \
+             that must keep up",
         ),
         METRIC,
         BELOW,

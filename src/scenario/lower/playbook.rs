@@ -19,6 +19,22 @@ use crate::sim::command::operation::{Operation, Verb};
 use crate::sim::config::Config;
 use crate::text::strings::nearest;
 
+/// The lines of a script whose times are valid, with their nodes.
+pub(super) fn lines<'a>(
+    world: &mut World<'_>,
+    table: &Fields<'a>,
+    key: &str,
+) -> Vec<(&'a Node, script::ScriptLine)> {
+    let numbered = (1..).zip(table.items(key));
+    let lines = numbered.filter_map(|(number, node)| {
+        let line = script::parse_line(node.as_text()?, number).map_err(|text| {
+            world.problem(Problem::new("invalid script line").at(node.span, text));
+        });
+        Some((node, line.ok()?))
+    });
+    lines.collect()
+}
+
 /// The lines of `solution` or `trap`.
 pub(super) fn script(
     world: &mut World<'_>,
@@ -28,17 +44,7 @@ pub(super) fn script(
 ) -> Script {
     let names = Names::planned(config);
     let mut script = Script::default();
-    for (number, node) in (1..).zip(table.items(key)) {
-        let Some(line) = node.as_text() else {
-            continue;
-        };
-        let mut line = match script::parse_line(line, number) {
-            Ok(line) => line,
-            Err(text) => {
-                world.problem(Problem::new("invalid script line").at(node.span, text));
-                continue;
-            }
-        };
+    for (node, mut line) in lines(world, table, key) {
         let known = script.meanings.len();
         let operations = script.operations.len();
         reported(world, node, &line.command, |it| {

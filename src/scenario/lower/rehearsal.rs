@@ -2,7 +2,7 @@
 //! on-call rehearsal, and validates their conditions.
 
 use crate::command::units::show_duration;
-use crate::insight::diagnosis::warning::{WarningKind, warning_names};
+use crate::insight::diagnosis::warning::{Subject, WarningKind, warning_names};
 use crate::insight::verdict::expect::expectation::Across;
 use crate::rehearsal::playbook::{
     Alert, Check, Objective, Playbook, Predicate, Purpose, Secrecy, Twist, Victory,
@@ -11,14 +11,15 @@ use crate::scenario::problem::Problem;
 use crate::scenario::read::Fields;
 use crate::scenario::tree::Node;
 use crate::sim::command::operation::Operation;
-use crate::sim::config::Config;
+use crate::sim::config::{Config, Peer};
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::{append, nearest};
 
 use super::{World, challenge, expect, metric, playbook, prometheus};
 
 /// Each form of condition, with the keys that it accepts besides `for`.
-const FORMS: [(&str, &[&str]); 5] = [
+const FORMS: [(&str, &[&str]); 6] = [
     (
         "metric",
         &[
@@ -34,6 +35,7 @@ const FORMS: [(&str, &[&str]); 5] = [
     ("expr", &["keep-firing-for"]),
     ("warning", &[]),
     ("alert", &[]),
+    ("healthy", &[]),
 ];
 /// Keys that are allowed with every form of condition.
 const BESIDE: [&str; 4] = ["name", "say", "for", "follow-up"];
@@ -59,12 +61,15 @@ pub(super) fn playbook(
     let mut faults = timeline
         .iter()
         .filter(|(_, it)| !it.commands.iter().all(|step| routine.contains(step)));
-    let first = faults.next().or(timeline.first());
+    let rise = config.first_rise(SimTime::ZERO).map(|it| it.0);
+    let cause = faults.next().map(|it| it.0).into_iter().chain(rise).min();
     let mut plan = Playbook {
         purpose: Purpose::Rehearsal,
         steps: playbook::steps(world, root, (config, &alert_names)),
         victory: victory(world, root, (config, &alert_names)),
-        begins: first.map_or(SimTime::ZERO, |(at, _)| *at),
+        begins: cause
+            .or(timeline.first().map(|it| it.0))
+            .unwrap_or_default(),
         routine,
         ..Playbook::default()
     };
@@ -100,6 +105,13 @@ fn rehearsal(world: &mut World<'_>, table: &Fields<'_>, config: &Config, plan: &
         until: SimTime::ZERO + twist.duration("until").unwrap_or_default(),
     });
     plan.solution = playbook::script(world, table, "solution", config);
+    plan.response = playbook::lines(world, table, "response")
+        .into_iter()
+        .map(|it| it.1)
+        .collect();
+    for line in &mut plan.response {
+        line.command = crate::secrets::masked(&line.command);
+    }
     plan.trap = playbook::script(world, table, "trap", config);
     let diagnoses = playbook::list(table, "diagnosis")
         .iter()
@@ -196,6 +208,7 @@ pub(super) fn predicate(
             ))
         }
         "warning" => warning(world, fields),
+        "healthy" => healthy(world, fields, config),
         _ => alert(world, fields, alerts),
     }
 }
@@ -214,6 +227,45 @@ fn warning(world: &mut World<'_>, fields: &Fields<'_>) -> Option<(Predicate, Str
         near => problem.maybe(near),
     });
     None
+}
+
+fn healthy(
+    world: &mut World<'_>,
+    fields: &Fields<'_>,
+    config: &Config,
+) -> Option<(Predicate, String)> {
+    let name = fields.text("healthy")?;
+    let known = clients(config);
+    let own = known.iter().filter(|it| it.0 == name);
+    let own: Vec<_> = own.flat_map(|it| it.1.iter().copied()).collect();
+    if own.is_empty() {
+        let near = nearest(name, known.iter().map(|it| it.0));
+        let problem = Problem::unknown(format!("producer or group `{name}`")).maybe(near);
+        world.problem(problem.at(fields.span_of("healthy"), ""));
+        return None;
+    }
+    world
+        .watched_clients
+        .extend(own.iter().filter_map(|it| match *it {
+            Subject::Producer(it) => Some(Peer::Producer(it)),
+            Subject::Group(it) => Some(Peer::Group(it)),
+            _ => None,
+        }));
+    Some((Predicate::Healthy(own), format!("{name} is healthy")))
+}
+
+/// The names that `healthy` accepts, each with its producers or its group.
+pub(crate) fn clients(config: &Config) -> Vec<(&str, Vec<Subject>)> {
+    let services = config.focus.services().iter().map(|it| {
+        let producers = it
+            .producers
+            .clone()
+            .map(|it| Subject::Producer(ProducerIndex(it)));
+        (it.name.as_str(), producers.collect())
+    });
+    let groups = config.group_indices().zip(&config.groups);
+    let groups = groups.map(|(index, it)| (it.name.as_str(), vec![Subject::Group(index)]));
+    services.chain(groups).collect()
 }
 
 fn metric(

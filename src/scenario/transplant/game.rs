@@ -23,7 +23,7 @@ use crate::sim::command::{BrokerFault, Command};
 use crate::sim::time::{SimSpan, SimTime};
 
 /// The time from the first page to the deadline. In ten minutes, a stalled transaction would end.
-const TIME_LIMIT: SimSpan = SimSpan::from_seconds(540);
+pub(crate) const TIME_LIMIT: SimSpan = SimSpan::from_seconds(540);
 const INSPECT: &str = "Find out what is affected, and why.";
 
 static RULES: LazyLock<Rules> =

@@ -73,11 +73,11 @@ pub(super) fn apply(root: Table, incident: &Incident, host: &Host, victims: &Vic
 /// The part of the briefing that depends on neither the incident nor its victims.
 pub(crate) fn common_briefing(host: &Host, variant: u64) -> String {
     match variant {
-        0 => description(host),
+        0 => description(&host.loaded),
         _ if host.is_generated() => {
             format!("You are on call for six brokers in three racks. {BRIEFING}")
         }
-        _ => format!("{} {BRIEFING}", description(host)),
+        _ => format!("{} {BRIEFING}", description(&host.loaded)),
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tells a rehearsal's operator why a quiet incident is still open, without revealing its cause.
 
+use crate::insight::diagnosis::warning;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::rehearsal::Verdict;
@@ -27,14 +28,15 @@ impl Session {
         let mut kinds = Vec::new();
         for (index, goal) in goals.iter().enumerate() {
             let kind = kind_of(&goal.check.predicate);
-            if rehearsal.goal(index)?.since.is_none() && !kinds.contains(&kind) {
+            let state = rehearsal.goal(index)?;
+            if state.since.is_none() && !state.is_confirming && !kinds.contains(&kind) {
                 kinds.push(kind);
             }
         }
         if kinds.is_empty() {
             kinds.push(match rehearsal.recovery() {
                 Some(it) if it.is_undone => "the page has returned since your last change",
-                _ => "the recovery has to last a little longer",
+                _ => "the recovery is being confirmed",
             });
         }
         let alerts = firing()
@@ -50,6 +52,12 @@ impl Session {
 /// A generic description of an unmet goal, which does not reveal the cause.
 fn kind_of(goal: &Predicate) -> &'static str {
     const OTHER: &str = "a goal of the briefing is not met";
+    if let Predicate::Healthy(clients) = goal {
+        return match clients[..] {
+            [warning::Subject::Group(_)] => "a consumer group is behind",
+            _ => "a producer is not healthy",
+        };
+    }
     let Predicate::Metric {
         metrics,
         bound,

@@ -77,8 +77,20 @@ impl Machine<'_> {
         }
     }
 
-    /// From an unknown host, a broker is out of reach only if all its links are.
+    /// Whether an address is that of a broker whose host the network does not reach. A link that
+    /// refuses connections concerns only Kafka's port.
+    pub(in crate::shell) fn is_cut_off(&self, address: &str) -> bool {
+        let broker = self.broker_at(address);
+        broker.is_some_and(|it| !self.has_link(it, &[LinkState::Cut]))
+    }
+
     fn reaches(&self, broker: BrokerIndex) -> bool {
+        self.backend.simulation().is_serving(broker)
+            && self.has_link(broker, &[LinkState::Cut, LinkState::Refusing])
+    }
+
+    /// Whether the link to a broker is not `broken`. From an unknown host, any link will do.
+    fn has_link(&self, broker: BrokerIndex, broken: &[LinkState]) -> bool {
         let simulation = self.backend.simulation();
         let config = simulation.config();
         let here = self.state.host.as_ref().and_then(|it| self.find(it).ok());
@@ -90,8 +102,8 @@ impl Machine<'_> {
         };
         let is_open = |&peer: &Peer| {
             let state = simulation.link_state(peer, Peer::Broker(broker));
-            peer == Peer::Broker(broker) || !matches!(state, LinkState::Cut | LinkState::Refusing)
+            peer == Peer::Broker(broker) || !broken.contains(&state)
         };
-        simulation.is_serving(broker) && peers.iter().any(is_open)
+        peers.iter().any(is_open)
     }
 }

@@ -99,7 +99,8 @@ impl Content {
         }
     }
 
-    /// On call, the alerts or the logs come first, and then the panes get a row in turn.
+    /// On call, what has paged and the alerts or the logs come first, and then the panes get a row
+    /// in turn.
     fn grow_on_call(self, rows: &mut Rows, producers: u16, focus: Pane) {
         use Part::{Below, Fill, Load, Markers, Summary, Wait};
         let has_below = rows.given[Below as usize] > 0;
@@ -107,18 +108,19 @@ impl Content {
         if self.has_view.contains(&true) || matches!(focus, Pane::Cluster | Pane::Events) {
             self.grow_views(rows, 1);
         }
+        rows.grow(Summary, self.summary.min(4));
         rows.grow(Below, below(3));
 
         let markers = self.markers.unwrap_or(0);
         for round in 1..=ON_CALL_ROUNDS {
             rows.grow(Load, self.partitions.min(2 * round + 1));
             rows.grow(Fill, producers.min(round + 1));
-            rows.grow(Summary, self.summary.min(round + 1));
+            rows.grow(Summary, self.summary.min(round + 3));
             rows.grow(Below, below(round + 3));
             rows.grow(Wait, producers.min(round + 1));
             rows.grow(Markers, markers.min(round + 1));
         }
-        rows.grow(Summary, 3 * self.summary);
+        rows.grow(Summary, 2 * self.summary);
         rows.grow(if has_below { Below } else { Load }, u16::MAX);
     }
 

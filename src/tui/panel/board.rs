@@ -154,6 +154,12 @@ impl BoardPane<'_> {
         let glyphs = self.theme.glyphs;
         match self.cell(cell, row) {
             None => Span::styled(glyphs.none, styles.text.dim),
+            Some((text, true))
+                if matches!(cell, Cell::Metric(BoardMetric::Isr))
+                    && self.board.is_under_min_isr(row) =>
+            {
+                Span::styled(format!("{}{text}", glyphs.failed), styles.tone.bad)
+            }
             Some((text, true)) => Span::styled(format!("{}{text}", glyphs.alert), styles.tone.warn),
             Some((text, false)) => Span::styled(text, styles.text.plain),
         }

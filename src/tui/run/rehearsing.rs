@@ -6,7 +6,6 @@ use std::time::Duration;
 use super::{Run, refused};
 use crate::command::prompt::table::RehearsalCommand;
 use crate::rehearsal::Verdict;
-use crate::report::summary::summarized;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::state::msg::Msg;
@@ -48,12 +47,11 @@ pub(super) fn conclude(run: &mut Run) {
     }
     let review = run.session.at_verdict().and_then(|then| {
         let is_quick = then.replay_time(then.end().since(SimTime::ZERO)) < COMPARISON_TIME_MAX;
-        let review = if is_quick {
+        if is_quick || then.trials().is_some() {
             then.compared_debrief()
         } else {
-            then.debrief()
-        };
-        Some(summarized(review?, &then))
+            then.told_debrief()
+        }
     });
     run.session.reveal();
     run.send(RehearsalMsg::Decided(review.map(Box::new)));

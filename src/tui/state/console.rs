@@ -125,10 +125,23 @@ impl Console {
         (above, hidden - above)
     }
 
+    /// The headings of a table stay in the first row while its other rows scroll.
     pub(crate) fn visible(&self) -> impl Iterator<Item = (Kind, &str)> {
-        let blocks = self.blocks.iter();
-        let rows = blocks.flat_map(|block| block.rows.iter().map(|it| (block.kind, it.as_str())));
-        rows.skip(self.hidden().0).take(self.size.height.into())
+        let rows = self
+            .blocks
+            .iter()
+            .flat_map(|block| block.rows.iter().map(move |it| (block, it)));
+        let rows = rows.skip(self.hidden().0).take(self.size.height.into());
+        let has_room = self.size.height > 2;
+        rows.enumerate().map(move |(index, (block, row))| {
+            let is_pinned = index == 0
+                && has_room
+                && block.kind == Kind::Output
+                && output::has_headings(&block.text);
+            let mut own = block.rows.iter().filter(|_| is_pinned);
+            let headings = own.find(|it| std::ptr::eq(*it, row) || !it.is_empty());
+            (block.kind, headings.unwrap_or(row).as_str())
+        })
     }
 
     pub(crate) fn scroll(&mut self, by: Scroll) {

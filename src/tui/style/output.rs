@@ -18,15 +18,27 @@ pub(crate) fn rows(output: &str, width: u16) -> Vec<String> {
     blocks.flat_map(|it| block_rows(it, width)).collect()
 }
 
+fn has_columns(line: &str) -> bool {
+    line.split("  ").filter(|it| !it.is_empty()).count() > 2
+}
+
+/// Whether `output` begins with the headings of a table, none of which is a number.
+pub(crate) fn has_headings(output: &str) -> bool {
+    let first = output.lines().find(|it| !it.trim().is_empty());
+    first.is_some_and(|line| {
+        has_columns(&line.replace('\t', "  "))
+            && line.split_whitespace().all(|it| it.parse::<f64>().is_err())
+    })
+}
+
 fn block_rows(block: &[&str], width: u16) -> Vec<String> {
     let spaced = |gap: usize| -> Vec<String> {
         let lines = block.iter().map(|it| it.replace('\t', &" ".repeat(gap)));
         lines.map(|it| text::visible(&it).into_owned()).collect()
     };
     let fits = |lines: &Vec<String>| lines.iter().all(|it| text::width(it) <= width);
-    let has_columns = |line: &String| line.split("  ").filter(|it| !it.is_empty()).count() > 2;
     let lines = spaced(2);
-    if fits(&lines) || !lines.iter().any(has_columns) {
+    if fits(&lines) || !lines.iter().any(|it| has_columns(it)) {
         return lines.iter().flat_map(|it| text::fold(it, width)).collect();
     }
     let padded = without_padding(&lines, 2);

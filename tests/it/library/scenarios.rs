@@ -103,7 +103,6 @@ fn check_scenarios(names: Vec<String>, run: fn(&str, &mut Vec<String>) -> Sessio
         if incidents.contains(&name) {
             let debrief = session.debrief().expect("a rehearsal");
             assert_eq!((debrief.verdict, debrief.score), ("lost", 0), "{name}");
-            assert_eq!(debrief.chains.len(), 1, "{name}");
         }
         problems.extend(caption_problems(&session));
         assert_kept(&session);

@@ -230,7 +230,6 @@ fn deleting_a_topic_loses_with_its_records() {
         .command("kafka-topics.sh --delete --topic clicks; sleep 2")
         .unwrap();
     let debrief = session.debrief().unwrap();
-    assert_eq!(debrief.records.lost.to_string(), end.trim());
     assert_eq!(
         debrief.verdict_text,
         format!(

@@ -128,10 +128,6 @@ fn a_rehearsal_without_any_action_is_lost_at_the_deadline() {
     assert_eq!(session.verdict(), Verdict::Lost { at, how });
     let debrief = session.debrief().unwrap();
     assert!(debrief.requirements[0].is_missed);
-    assert!(
-        4_000 < debrief.records.under_way,
-        "a third of 45 s at 300/s waits"
-    );
 }
 
 #[test]

@@ -98,7 +98,8 @@ impl Trial<'_> {
             .iter()
             .filter(|it| twist.is_decisive && it.is_won());
         let excused: u32 = won
-            .flat_map(|it| it.handover_at_verdict().costs())
+            .filter_map(Session::debrief)
+            .flat_map(|it| it.handover.costs())
             .map(|it| it.points)
             .sum();
         let usual = runs
@@ -106,20 +107,22 @@ impl Trial<'_> {
             .and_then(|it| it.into_outcome(USUAL, victims.unavoidable));
         let defeats_usual = usual
             .as_ref()
-            .is_some_and(|(outcome, _)| outcome.score + excused < PASSING_SCORE);
+            .is_some_and(|it| it.score + excused < PASSING_SCORE);
         if twist.is_decisive && !defeats_usual {
             return Err("its usual solution wins in spite of the complication".to_owned());
         }
-        let mut trials = runs.solved.into_trials(&runs.idle, victims.unavoidable);
+        let mut trials = runs
+            .idle
+            .into_trials(Some(runs.solved), victims.unavoidable);
         trials.1.extend(usual);
         game.rebase(&incident.on(&self.host, &victims));
         Ok(Arranged {
-            source: game.source(Some(page)),
             trials: Some(trials),
             opening,
             is_quickened: self.is_quickened(),
             twist: Some(twist.name.clone()),
             defeats_usual,
+            ..game.source(Some(page)).into()
         })
     }
 }

@@ -57,20 +57,20 @@ fn debrief_of(scenario: &Scenario, commands: impl Iterator<Item = String>) -> De
 
 /// For each incident, words of the timeline entry that its `cause` describes.
 const FAULTS: [(&str, &str); 25] = [
-    ("dark-brokers", "killed"),
-    ("double-orders", "connections reset"),
+    ("dark-brokers", "broker kill"),
+    ("double-orders", "link reset"),
     ("failed-checkouts", "credentials expire"),
     ("failed-invoices", "kafka-acls.sh --remove"),
     ("failed-shipments", "address refuse"),
     ("falling-brokers", "a new producer for every record"),
     ("fighting-replicas", " starts"),
-    ("frozen-settlement", "paused producer"),
+    ("frozen-settlement", "producer pause"),
     ("late-alarms", "idle-timeout"),
-    ("late-cache", "send rate set"),
+    ("late-cache", "rate "),
     ("missing-replica", "disk full"),
-    ("one-lagging-reader", "send rate set"),
-    ("rejected-writes", "stopped gracefully"),
-    ("slow-acks", "disk limited"),
+    ("one-lagging-reader", "rate "),
+    ("rejected-writes", "broker stop"),
+    ("slow-acks", "disk slow"),
     ("slow-receipts", "delivery callback"),
     ("slow-reports", "producer_byte_rate"),
     ("stalled-fleet", "link cut"),
@@ -78,32 +78,28 @@ const FAULTS: [(&str, &str); 25] = [
     ("thin-replicas", "link cut"),
     ("two-addresses", " starts"),
     ("waiting-messages", "producer_byte_rate"),
-    ("waiting-orders", "disk limited"),
-    ("waiting-scans", "stopped gracefully"),
+    ("waiting-orders", "disk slow"),
+    ("waiting-scans", "broker stop"),
     ("waiting-sends", "delivery callback"),
-    ("waiting-threads", "send rate set"),
+    ("waiting-threads", "rate "),
 ];
 
-/// The chain leads from the first page to the fault. Routine changes are at least 5 s earlier than
-/// the incident.
-fn check_chain(name: &str, case: &str, session: &Session) {
-    let rehearsal = session.rehearsal().unwrap();
-    let page = rehearsal.pages()[0];
-    let playbook = rehearsal.playbook();
-    let [chain] = rehearsal.chains() else {
-        panic!("{case} has no chain");
-    };
-    let first = &chain[0];
-    let root = chain.last().unwrap();
+/// The timeline has the fault as a cause before the first page, and credits the solution.
+fn check_timeline(name: &str, case: &str, debrief: &Debrief) {
+    let timeline = debrief.timeline.as_ref().unwrap();
     let (_, fault) = FAULTS.iter().find(|(it, _)| *it == name).unwrap();
-    let routine = playbook.begins - SimSpan::from_seconds(5);
-    assert!(
-        first.text.starts_with(&playbook.alerts[page.alert].name)
-            && first.at == Some(page.fired)
-            && root.text.contains(fault)
-            && root.at.is_some_and(|at| routine < at && at < page.fired),
-        "{case}: {chain:#?}"
-    );
+    let rows = || timeline.json.as_array().unwrap().iter();
+    let has_cause = rows().any(|it| {
+        it["kind"] == "cause"
+            && it["text"].as_str().unwrap().contains(fault)
+            && it["seconds"].as_f64() < debrief.times.page
+    });
+    let mut effects = rows().flat_map(|it| it["effects"].as_array().unwrap());
+    let has_credit = effects.any(|it| {
+        ["outage", "recovery"].contains(&it["figure"].as_str().unwrap())
+            && it["after"].as_f64() < it["before"].as_f64()
+    });
+    assert!(has_cause && has_credit, "{case}:\n{}", timeline.text);
 }
 
 /// Checks one variant, and returns its cause and solution, which name the victims. It opens only
@@ -131,8 +127,8 @@ fn check(name: &str, variant: u64) -> String {
     let solved = played(scenario.clone(), &playbook.solution.lines, Mode::Operator).unwrap();
     let mut log = solved.command_log().entries().iter();
     assert!(!log.any(|it| matches!(it.kind, Kind::Refused(_))), "{case}");
-    check_chain(name, &case, &solved);
-    let debrief = solved.debrief().unwrap();
+    let debrief = solved.told_debrief().unwrap();
+    check_timeline(name, &case, &debrief);
     assert_eq!(debrief.verdict, "won", "{case}");
     // The solution uses no error budget by definition, and time costs 20 points at most.
     assert!(debrief.score >= 80, "{case}: {:?}", debrief.costs);
@@ -224,7 +220,6 @@ fn check_full_buffer_pages(incidents: &[(&str, &str)], variants: RangeInclusive<
             while session.rehearsal().unwrap().pages().is_empty() {
                 let _ = session.advance_to(session.now() + SimSpan::from_seconds(1), u64::MAX);
             }
-            check_chain(name, &format!("{name} {variant}"), &session);
             let found = session.command(&format!("query 4710 + count({symptom})"));
             assert!(found.unwrap().contains("4711"), "{name} {variant}");
         }

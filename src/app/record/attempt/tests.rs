@@ -5,6 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::*;
 use crate::app::options::parse;
+use crate::app::placement::open_rehearsal;
 use crate::os::interrupt::{self, Interrupted};
 use crate::scenario::Source;
 use crate::tui::state::front_end::Origin;

@@ -10,10 +10,10 @@ pub(super) fn of_solution(
     solved: &Session,
 ) -> Result<Vec<String>, Interrupted> {
     let mut notes = scenario.playbook.undeclared_causes();
-    if solved.is_won() {
-        let handover = solved.handover_at_verdict();
+    if let Some(debrief) = solved.debrief().filter(|_| solved.is_won()) {
         notes.extend(
-            handover
+            debrief
+                .handover
                 .costs()
                 .iter()
                 .map(|it| format!("it loses {} points, {}", it.points, it.what)),

@@ -29,12 +29,13 @@ const NOTICE: SimSpan = SimSpan::from_seconds(2);
 /// The longest time between two restarts of one rollout.
 const ROLLOUT_PAUSE: SimSpan = SimSpan::from_seconds(60);
 
-/// The actions so far, with no credit yet. A problem would be worse without a `helpful` fault.
+/// The actions up to `until`, with no credit yet. A problem would be worse without a `helpful` fault.
 pub(super) fn actions(
     run: &Session,
     faults: &[Fault],
     problems: &[TestedProblem],
     helpful: &[Fault],
+    until: SimTime,
 ) -> Vec<Action> {
     let incident = Incident {
         run,
@@ -43,14 +44,15 @@ pub(super) fn actions(
         helpful,
     };
     let mut given = run.changes_given();
-    given.retain(|it| it.command.at <= run.now() && !run.is_live());
+    given.retain(|it| it.command.at <= until && !run.is_live());
 
     let mut actions: Vec<Action> = Vec::new();
     // The first command that was no action, but a fault or a cause.
-    let mut began = SimTime::NEVER;
+    let mut began = run.now();
     for it in given {
         let command = &it.command;
         let is_action = match &it.entry {
+            entry if run.is_attempt() => entry.is_none(),
             Some(entry) if entry.role.is_some() => entry.role == Some(Role::Action),
             Some(entry) if entry.is_routine => continue,
             _ => {
@@ -75,8 +77,17 @@ pub(super) fn actions(
             Credit::Untested
         };
         let is_full = actions.len() == ACTIONS_MAX;
-        match actions.last_mut() {
-            Some(last) if is_full || (last.credit == credit && continues(last, command, run)) => {
+        // The parts of a typed restart take effect at different times.
+        let is_typed_with =
+            |it: &Action| run.are_typed_together([&it.commands[0].command, command]);
+        let typed = actions.iter().position(is_typed_with);
+        let index = typed.or(actions.len().checked_sub(1));
+        match index.map(|it| &mut actions[it]) {
+            Some(last)
+                if is_full
+                    || typed.is_some()
+                    || (last.credit == credit && continues(last, command, run)) =>
+            {
                 last.credit = if last.credit == credit {
                     credit
                 } else {
@@ -94,7 +105,7 @@ pub(super) fn actions(
     actions
 }
 
-/// Whether a command belongs to the same typed line, loop or rollout as an action.
+/// Whether a command belongs to the same loop or rollout as an action.
 fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
     let Given { command: last, .. } = &action.commands[action.commands.len() - 1];
     let config = run.simulation().config();
@@ -123,7 +134,7 @@ fn continues(action: &Action, command: &Scheduled, run: &Session) -> bool {
         && kinds[0] == kinds[1]
         && command.at <= last.at + ROLLOUT_PAUSE
         && commands.all(|it| subjects(&it.command.operation.meanings(config)) != own);
-    (is_alike && (last.at == command.at || is_rollout)) || run.are_typed_together([last, command])
+    is_alike && (last.at == command.at || is_rollout)
 }
 
 /// How commands name a victim, and the topics that it uses.
@@ -184,7 +195,11 @@ impl Incident<'_> {
     }
 
     fn is_injected(&self, command: &Scheduled) -> bool {
-        let steps = self.run.resolved_commands(command);
+        let steps = if command.at <= self.run.now() {
+            self.run.resolved_commands(command)
+        } else {
+            command.operation.commands.clone()
+        };
         let mut meanings = steps
             .iter()
             .flat_map(|it| it.meanings(self.run.simulation().config()));

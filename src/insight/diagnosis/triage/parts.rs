@@ -306,6 +306,11 @@ fn is_minor_warning(
             account.is_none_or(|it| it.waits.stall.is_none())
                 && (is_brief || is_surge(group, warning.first, cause, simulation, insight))
         }
+        // A connection that fails is no problem for a group that has joined and kept up.
+        Subject::Group(group) if kind == WarningKind::ConsumersLockedOut => {
+            let account = insight.accounts(simulation).group(group);
+            account.is_some_and(|it| it.joined_at.is_some() && it.trouble.all().is_empty())
+        }
         // Regular commits are the application's choice.
         _ if kind == WarningKind::ReadersWaitForTransaction => {
             history.periods.len() > 1

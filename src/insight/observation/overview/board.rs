@@ -5,6 +5,7 @@
 //! `kafka-transactions.sh`. Its values change only at a scrape, and its row order also when an
 //! alert fires. Clones share its data.
 
+mod alerted;
 mod metric;
 mod transactions;
 
@@ -14,10 +15,11 @@ use std::sync::Arc;
 use strum::VariantArray;
 
 use crate::compact::{Sort, SortedMap};
-use crate::insight::observation::monitor::{Monitor, RETENTION_MS};
+use crate::insight::observation::monitor::{Monitor, RETENTION_MS, RuleId};
 use crate::promql::{Labels, Query, Value};
 use crate::sim::time::{SimSpan, SimTime};
 
+use alerted::Alerted;
 pub(crate) use metric::{BoardMetric, Table};
 pub(super) use transactions::Tool;
 pub(crate) use transactions::Transactions;
@@ -26,6 +28,8 @@ pub(crate) use transactions::Transactions;
 const PRESSURE_STEPS: f64 = 20.0;
 /// A partition ranks by its lag plus the records of this many seconds, in powers of two.
 const RATE_WEIGHT_SECONDS: f64 = 10.0;
+/// The most alerts whose values have a history.
+const ALERTED_MAX: usize = 32;
 /// Has a series for each producer and topic that it writes to.
 const TOPICS: &str =
     "kafka_producer_producer_topic_metrics_record_send_total or librdkafka_topic_age";
@@ -49,6 +53,7 @@ pub(crate) struct Board {
     transactions: Arc<Transactions>,
     /// The rows of each [`Table`], worst first.
     rankings: Arc<[Vec<usize>]>,
+    alerted: Arc<Vec<Alerted>>,
 }
 
 /// Every subject that has had a series, in order of appearance.
@@ -94,6 +99,7 @@ impl Board {
             groups: Arc::default(),
             transactions: Arc::default(),
             rankings: vec![Vec::new(); Table::VARIANTS.len()].into(),
+            alerted: Arc::default(),
         }
     }
 
@@ -103,6 +109,15 @@ impl Board {
             self.scrape(now, monitor, tool);
         } else if monitor.firings().next_back().is_none_or(|it| it.at < now) {
             return;
+        }
+        for firing in monitor.firings().rev().take_while(|it| it.at == now) {
+            if self.alerted.len() < ALERTED_MAX
+                && self.alerted(firing.rule).is_none()
+                && let Some(mut new) = Alerted::of(firing.rule, monitor, now)
+            {
+                self.scrapes.iter().for_each(|it| new.read(it.at, monitor));
+                Arc::make_mut(&mut self.alerted).push(new);
+            }
         }
         let rank = |table: &Table| self.rank(*table, monitor, now);
         self.rankings = Table::VARIANTS.iter().map(rank).collect();
@@ -123,6 +138,10 @@ impl Board {
         let oldest = now - SimSpan::from_millis(RETENTION_MS as u64);
         self.scrapes.retain(|it| oldest <= it.at);
         self.scrapes.push(Arc::new(Scrape { at: now, columns }));
+        for alerted in Arc::make_mut(&mut self.alerted) {
+            alerted.values.retain(|it| oldest <= it.0);
+            alerted.read(now, monitor);
+        }
         let keys = self.rows(Table::Transactions).keys.iter().enumerate();
         let unstable = keys.filter(|(row, _)| self.value(BoardMetric::LsoLag, *row) > Some(0.0));
         self.transactions = Arc::new(tool.read(unstable));
@@ -163,7 +182,7 @@ impl Board {
         same.map_or_else(|| values.into(), Arc::clone)
     }
 
-    /// The subjects of firing alerts come first, led by the one in the latest page's text. Among
+    /// Partitions that refuse writes come first. Then the subjects of firing alerts do, led by the one in the latest page's text. Among
     /// healthy partitions, those of the topics that a paged producer writes to come first.
     fn rank(&self, table: Table, monitor: &Monitor, now: SimTime) -> Vec<usize> {
         let mut paged = SortedMap::new();
@@ -193,18 +212,21 @@ impl Board {
             let written = all.iter().map(|it| &it.0).filter(is_paged);
             topics.extend(written.filter_map(|it| it.get("topic").map(str::to_owned)));
         }
-        let mut rows: Vec<_> = (0..self.len(table)).collect();
+        // Once an alert has fired, partitions keep their order until their health changes.
+        let is_settled = table == Table::Partitions && monitor.firings().any(|it| it.at < now);
+        let mut rows = self.worst_first(table).to_vec();
+        rows.retain(|_| is_settled);
+        rows.extend(rows.len()..self.len(table));
         rows.stable_sort_by_cached_key(|&row| {
             let name = self.rows(table).keys[row].0.as_str();
             let (worst, bad, size) = self.severity(table, row);
             let is_written = topics.iter().any(|it| it == name);
-            Reverse((
-                paged.get(&Some(name)).copied(),
-                worst,
-                bad,
-                is_written,
-                size,
-            ))
+            if is_settled {
+                return Reverse((worst, None, false, bad, false, 0));
+            }
+            let refuses = worst && table == Table::Partitions;
+            let page = paged.get(&Some(name)).copied();
+            Reverse((refuses, page, worst, bad, is_written, size))
         });
         rows
     }
@@ -221,7 +243,8 @@ impl Board {
                 let records =
                     number(BoardMetric::Lag) + number(BoardMetric::Rate) * RATE_WEIGHT_SECONDS;
                 let size = (records as u64).checked_ilog2().unwrap_or(0).into();
-                (self.is_offline(row), self.is_under_replicated(row), size)
+                let refuses = self.is_offline(row) || self.is_under_min_isr(row);
+                (refuses, self.is_under_replicated(row), size)
             }
             Table::Transactions => {
                 let lag = number(BoardMetric::LsoLag) as u64;
@@ -288,6 +311,15 @@ impl Board {
 
     pub(crate) fn is_under_replicated(&self, row: usize) -> bool {
         self.value(BoardMetric::Isr, row) < self.value(BoardMetric::Replicas, row)
+    }
+
+    pub(crate) fn is_under_min_isr(&self, row: usize) -> bool {
+        self.value(BoardMetric::UnderMinIsr, row) > Some(0.0)
+    }
+
+    /// The value that a rule has fired for.
+    pub(crate) fn alerted(&self, rule: RuleId) -> Option<&Alerted> {
+        self.alerted.iter().find(|it| it.rule == rule)
     }
 
     /// The consumer group that a partition's [`BoardMetric::Lag`] belongs to.

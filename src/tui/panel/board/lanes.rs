@@ -9,7 +9,9 @@ use super::columns::{Cell, axis, is_high};
 use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::measurement::impact::Impact;
+use crate::insight::observation::monitor::RuleId;
 use crate::insight::observation::overview::board::{BoardMetric, Table};
+use crate::rehearsal::playbook::Predicate;
 use crate::text::number;
 use crate::tui::panel::Panel;
 use crate::tui::panel::lanes::metric::Plotted;
@@ -23,8 +25,64 @@ use crate::tui::widget::lane::{Bars, Columns, Scale};
 /// The cells of a lane's first value, with its mark.
 const VALUE_CELLS: usize = 7;
 
-/// The summary's lanes, each a sum over all partitions.
-pub(in crate::tui) fn totals(scene: &Scene<'_>) -> &'static [(&'static str, BoardMetric)] {
+/// The least rows of the lane of the value that has paged.
+const PAGED_ROWS: u16 = 3;
+
+/// The rows that the summary's lanes need.
+pub(in crate::tui) fn summary_rows(scene: &Scene<'_>) -> u16 {
+    totals(scene).len() as u16 + paged_alert(scene).map_or(0, |_| PAGED_ROWS)
+}
+
+/// The alert of the first page, if it is a Prometheus rule and the user is on call.
+fn paged_alert<'a>(scene: &Scene<'a>) -> Option<(&'a str, RuleId)> {
+    scene.session.board()?;
+    let rehearsal = scene.session.rehearsal()?;
+    let alert = &rehearsal.playbook().alerts[rehearsal.pages().first()?.alert];
+    match alert.check.predicate {
+        Predicate::Rule(rule) => Some((&alert.name, rule)),
+        _ => None,
+    }
+}
+
+fn paged_lane(scene: &Scene<'_>, space: Space) -> Option<Lane> {
+    let (name, rule) = paged_alert(scene)?;
+    let alerted = scene.session.board()?.alerted(rule)?;
+    let theme = scene.theme();
+    let peak = |column| {
+        let (from, to) = space.columns.times(column);
+        alerted.peak(from, to)
+    };
+    let values: Vec<_> = (0..space.columns.past()).map(peak).collect();
+    let highest = values.iter().flatten().copied().fold(0.0, f64::max);
+    let top = nice_top(if highest > 0.0 { highest } else { 1.0 });
+
+    let shown = |value: f64| {
+        if value.abs() < 100.0 && value.fract() != 0.0 {
+            number::ratio(value)
+        } else {
+            number::signed_count(value)
+        }
+    };
+    let value = alerted
+        .current()
+        .map_or_else(|| "no data".to_owned(), shown);
+    let subject = alerted.subject().map(|it| format!(" for {it}"));
+    let text = [
+        theme.plain(text::visible(name).into_owned()),
+        theme.plain(value + &text::visible(&subject.unwrap_or_default())),
+        theme.dim(format!("paged, 0 to {}", shown(top))),
+    ];
+    let bars = Bars::new(theme, values, Scale::Linear(top));
+    Some(Lane {
+        height: PAGED_ROWS.min(space.rows.saturating_sub(1)).max(1),
+        is_list: true,
+        weight: 2,
+        ..Lane::new("paged", text.map(Line::from).into(), Plot::Bars(bars))
+    })
+}
+
+/// The summary's lanes that are sums over all partitions.
+fn totals(scene: &Scene<'_>) -> &'static [(&'static str, BoardMetric)] {
     const ALL: [(&str, BoardMetric); 2] = [("rec/s", BoardMetric::Rate), ("lag", BoardMetric::Lag)];
     match scene.session.board() {
         None => &[],
@@ -50,7 +108,8 @@ pub(in crate::tui::panel) fn summary(scene: &Scene<'_>, space: Space) -> Vec<Lan
         let bars = Bars::new(theme, values, Scale::Linear(top));
         Lane::new(label, vec![text.into()], Plot::Bars(bars))
     };
-    totals(scene).iter().map(lane).collect()
+    let totals = totals(scene).iter().map(lane);
+    paged_lane(scene, space).into_iter().chain(totals).collect()
 }
 
 pub(in crate::tui::panel) fn read(scene: &Scene<'_>, pane: Pane, space: Space) -> Lanes {

@@ -175,7 +175,7 @@ pub(crate) fn lanes(scene: &Scene<'_>) -> u16 {
     if scene.is_scripted() && !scene.session.is_live() && !scene.is_default_layout() {
         return 1;
     }
-    1 + (rows(scene).len() + board::lanes::totals(scene).len()) as u16
+    1 + rows(scene).len() as u16 + board::lanes::summary_rows(scene)
 }
 
 pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {

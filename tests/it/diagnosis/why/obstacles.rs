@@ -148,16 +148,6 @@ fn a_follower_that_loses_its_tail_is_not_taken_for_the_former_leader() {
     assert!(lost.ends_with("broker 4 killed"), "{lost}");
 }
 
-#[test]
-fn the_chain_of_a_debrief_never_ends_at_a_command_of_the_operator() {
-    // The operator's command starts the alert's 30 s. The incident's disk fills at 180 s.
-    let mut run = library("missing-replica", 160.0);
-    run.session.command("broker kill 1").unwrap();
-    run.go_to(seconds(240.0));
-    let chain = joined(&run.session.rehearsal().unwrap().chains()[0]);
-    assert!(chain.ends_with("broker 2 disk full"), "{chain}");
-}
-
 mod slow {
     use super::*;
 

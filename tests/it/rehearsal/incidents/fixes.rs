@@ -1,13 +1,11 @@
-//! Tests that every fix which an incident names wins, also in its variants, that a sound response
-//! is not penalized, and that the debrief's causal chain agrees with the timeline.
+//! Tests that every fix which an incident names wins, also in its variants, and that a sound
+//! response is not penalized.
 
 use kdrill::app::placement::open_rehearsal;
-use kdrill::rehearsal::debrief::Debrief;
 use kdrill::rehearsal::script::ScriptLine;
 use kdrill::rehearsal::{Mode, Verdict};
 use kdrill::scenario::{Scenario, Source};
 use kdrill::session::{Memory, Session};
-use kdrill::sim::time::SimTime;
 use toml::{Table, Value};
 
 use crate::support::plays::{Play, Way, incidents, open};
@@ -76,25 +74,6 @@ fn played(scenario: &Scenario, lines: &[ScriptLine]) -> Session {
     session
 }
 
-/// Whether the chain, if there is one, goes back in time from a page to an entry of the timeline.
-/// Routine changes are at least 5 s earlier than the incident. A transaction or batch may be older
-/// than the fault that holds it up.
-fn is_chain_sound(session: &Session, debrief: &Debrief) -> bool {
-    let chains = session.rehearsal().expect("a rehearsal").chains();
-    chains.iter().all(|chain| {
-        let times = chain.iter().filter_map(|link| link.at);
-        let times: Vec<_> = times.map(SimTime::as_seconds).collect();
-        let root = chain[chain.len() - 1].at.map(SimTime::as_seconds);
-        let mut pages = debrief.pages.iter();
-        let mut faults = debrief.faults.iter().map(|it| it.at);
-        pages
-            .any(|it| chain[0].text.starts_with(&it.alert) && it.fired.total_cmp(&times[0]).is_eq())
-            && times[..times.len() - 1].is_sorted_by(|effect, cause| cause <= effect)
-            && root.is_some_and(|at| at < times[0])
-            && faults.any(|at| Some(at) == root && debrief.times.begins - 5.0 < at)
-    })
-}
-
 /// Plays the named fixes, and describes what is wrong.
 fn failures(incident: &str, variant: u64) -> Vec<String> {
     let scenario = variant_with_fixes(incident, variant);
@@ -123,9 +102,6 @@ fn failures(incident: &str, variant: u64) -> Vec<String> {
         let charged = charged
             .filter(|it| incident != "failed-checkouts" || !it.what.starts_with("discarded"));
         failures.extend(charged.map(|it| format!("{case} costs {}", it.what)));
-        if !is_chain_sound(&session, &debrief) {
-            failures.push(format!("{case} has the chain {:?}", debrief.chains));
-        }
     }
     failures
 }

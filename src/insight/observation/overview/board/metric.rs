@@ -7,7 +7,8 @@ use crate::insight::observation::monitor::Setup;
 const JAVA: &str = "kafka_producer_producer_metrics";
 const OFFSET: &str = "kafka_topic_partition_current_offset";
 const LEADER: &str = "kafka_topic_partition_leader";
-/// Profiles differ only in the capitals of these three.
+/// Profiles differ only in the capitals of these four.
+const UNDER_MIN_ISR: &str = "kafka_cluster_partition_underminisr";
 const LSO_LAG: &str = "kafka_cluster_partition_laststableoffsetlag";
 const UNDER_REPLICATED: &str = "kafka_server_replicamanager_underreplicatedpartitions";
 const OFFLINE: &str = "kafka_controller_kafkacontroller_offlinepartitionscount";
@@ -42,6 +43,7 @@ pub(crate) enum BoardMetric {
     WaitingThreads,
     Replicas,
     Isr,
+    UnderMinIsr,
     Leader,
     HighWatermark,
     /// Offsets per second between the last two scrapes.
@@ -89,6 +91,10 @@ impl BoardMetric {
             Self::WaitingThreads => format!("{JAVA}_waiting_threads"),
             Self::Replicas => "kafka_topic_partition_replicas".to_owned(),
             Self::Isr => "kafka_topic_partition_in_sync_replica".to_owned(),
+            Self::UnderMinIsr => format!(
+                "max by (topic, partition) ({}) and on (topic, partition) {OFFSET}",
+                spelled(UNDER_MIN_ISR)
+            ),
             Self::Leader => LEADER.to_owned(),
             Self::HighWatermark => OFFSET.to_owned(),
             // A truncated log would look like a counter reset, and so like a burst.

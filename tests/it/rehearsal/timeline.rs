@@ -1,0 +1,158 @@
+//! Tests that a debrief is short, agrees with itself, and credits the action that was decisive.
+
+use kdrill::rehearsal::{Mode, script};
+use kdrill::session::{Memory, Session};
+use serde_json::Value;
+
+use crate::support::plays::{incidents, open};
+use crate::support::sandbox::Sandbox;
+use crate::support::tier::Tier;
+
+/// The keys of a count in the comparison and in the summary.
+const COUNTS: [(&str, &str); 6] = [
+    ("failed", "/delivery/records_failed"),
+    ("never_sent", "/delivery/records_never_sent"),
+    ("abandoned", "/delivery/records_abandoned"),
+    ("lost", "/delivery/records_lost_acknowledged"),
+    ("duplicated", "/delivery/records_duplicated"),
+    ("delayed", "/latency/records_late"),
+];
+
+const TWO_DOWN: &str = "
+scenario.duration = '8m'
+cluster.brokers = 3
+topic = [{ name = 'orders', partitions = 3, replication-factor = 3, config.min.insync.replicas = 2 }]
+producer = [{ name = 'shop', load = [{ topic = 'orders', rate = 20 }] }]
+timeline = [{ at = '30s', do = 'broker kill 2,3' }]
+";
+
+fn rows(debrief: &Value) -> &[Value] {
+    debrief["timeline"].as_array().expect("a list")
+}
+
+fn has_met_goals(row: &Value) -> bool {
+    row["verdict"]
+        .as_str()
+        .is_some_and(|it| it.starts_with("met the goals"))
+}
+
+/// Each solution follows a harmless change, which must get no credit.
+fn check_solutions(tier: Tier) {
+    for incident in tier.select(incidents(), 5) {
+        let scenario = open(&incident, None);
+        let topic = &scenario.config.topics[0].name;
+        let harmless = format!("at page topic config {topic} segment.ms=86400000");
+        let mut lines = script::parse(&harmless).expect("a script");
+        lines.extend_from_slice(&scenario.playbook.solution.lines);
+        let mut session = Session::open(scenario, Memory::ForwardsOnly);
+        session.set_mode(Mode::Operator);
+        session.play(&lines).expect("valid commands");
+        let debrief = session.compared_debrief().expect("a rehearsal");
+        let text = debrief.markdown();
+        let json: Value = serde_json::from_str(&debrief.json()).expect("JSON");
+
+        let mut actions = rows(&json).iter().filter(|it| it["kind"] == "action");
+        let first = actions.next().expect("an action");
+        assert_eq!(first["verdict"], "no effect on clients", "{text}");
+        assert!(actions.any(has_met_goals), "{text}");
+        assert!(rows(&json).iter().any(|it| it["kind"] == "cause"), "{text}");
+
+        for (key, path) in COUNTS {
+            let count = json["summary"].pointer(path).and_then(Value::as_u64);
+            assert_eq!(
+                json["comparison"][0][key],
+                count.unwrap_or(0),
+                "{key} in {text}"
+            );
+        }
+        let (_, rest) = text.split_once("## Summary").expect("a summary");
+        for noun in ["late", "failed", "never sent"] {
+            let counted = regex::Regex::new(&format!(r"\d {noun}\b")).expect("a pattern");
+            assert!(counted.find_iter(rest).count() <= 1, "{noun} in {text}");
+        }
+        assert!(text.lines().count() <= 70, "{text}");
+    }
+}
+
+#[test]
+fn a_debrief_gives_each_count_once_and_credits_the_solution() {
+    check_solutions(Tier::Sample);
+}
+
+fn two_down(scenario: &str, script: &str, code: i32) -> Value {
+    let sandbox = Sandbox::empty();
+    sandbox.write("night.toml", scenario);
+    sandbox.write("acts.txt", script);
+    let line = "rehearse night.toml --mode operator --script acts.txt --format json";
+    sandbox.run(line, code).json()
+}
+
+fn row<'a>(debrief: &'a Value, part: &str) -> &'a Value {
+    let has_part = |it: &&Value| it["text"].as_str().is_some_and(|it| it.contains(part));
+    let found = rows(debrief).iter().find(has_part);
+    found.unwrap_or_else(|| panic!("{part} in {:#}", debrief["timeline"]))
+}
+
+#[test]
+fn a_restart_that_does_not_help_gets_no_credit() {
+    let script = "at page+1s kubectl rollout restart deploy/shop\nat page+60s broker start 2,3";
+    let debrief = two_down(TWO_DOWN, script, 0);
+    assert!(!has_met_goals(row(&debrief, "rollout restart")));
+    assert!(has_met_goals(row(&debrief, "broker start")));
+}
+
+#[test]
+fn a_team_does_not_claim_the_repairs_of_the_operator() {
+    for (starts, reply) in [
+        (
+            "broker start 2\nat page+7s broker start 3",
+            "found the fault repaired already",
+        ),
+        ("broker start 2", "found a part repaired already"),
+    ] {
+        let script =
+            format!("at page+5s escalate platform\nat page+6s {starts}\nat page+70s logs brokers");
+        let debrief = two_down(TWO_DOWN, &script, 0);
+        row(&debrief, reply);
+        assert!(!has_met_goals(row(&debrief, "escalate")));
+    }
+}
+
+#[test]
+fn a_recovery_counts_from_the_fix_and_not_from_its_confirmation() {
+    let goal = "[[victory]]\nhealthy = 'shop'\n[[victory]]\nequals = 0\nincrease-over = '3m'\n\
+                metric = 'producer.shop.kdrill-records-late'\n[prometheus]\nrules = ['builtin']";
+    let debrief = two_down(&format!("{TWO_DOWN}{goal}"), "at page broker start 2,3", 0);
+    let time = |key: &str| debrief["times"][key].as_f64().expect("a time");
+    // A broker starts in 20 s.
+    assert!(
+        (20.0..40.0).contains(&(time("mitigate") - time("page"))),
+        "{debrief:#}"
+    );
+    assert!(179.0 < time("decided") - time("mitigate"), "{debrief:#}");
+}
+
+#[test]
+fn ssh_reaches_a_host_whose_broker_is_down_but_not_one_that_is_cut_off() {
+    let scenario = TWO_DOWN.replace(
+        "kill 2,3' }",
+        "kill 2' }, { at = '30s', do = 'link cut 3 *' }",
+    );
+    let script = "at page ssh kafka-2 df -h\nat page+1s ssh kafka-3 df -h";
+    let failures = two_down(&scenario, script, 1)["failures"].to_string();
+    assert!(
+        failures.contains("kafka-3 port 22: Connection timed out"),
+        "{failures}"
+    );
+    assert!(!failures.contains("kafka-2"), "{failures}");
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    #[ignore = "the other incidents"]
+    fn every_other_debrief_gives_each_count_once_and_credits_the_solution() {
+        check_solutions(Tier::Rest);
+    }
+}
