@@ -41,8 +41,8 @@ pub fn open_rehearsal(
     }
     let name = escaped(&scenario.name);
     Err(format!(
-        "error: `{name}` has no [[victory]], so it is a drill only on its own cluster\n\n\
-         leave out --on, --variant and --twist, or see `incidents` in `kdrill list`"
+        "error: `{name}` has no [[victory]], so it can only be played as a drill\n\n\
+         leave out --on, --variant, --twist and --verify, or see `incidents` in `kdrill list`"
     ))
 }
 

@@ -48,7 +48,8 @@ const DRAWN_VARIANTS: u64 = 9_999;
 )]
 #[expect(clippy::struct_excessive_bools, reason = "flags are given or not")]
 pub(crate) struct RehearseArgs {
-    /// Incident or any scenario with a fault, as a file or built-in name; a random incident by default.
+    /// File or built-in name of an incident, or of any scenario with a fault; a random incident by
+    /// default.
     #[arg(value_name = "NAME")]
     scenario: Option<PathBuf>,
     /// Pick a random incident (the default without NAME).
@@ -406,7 +407,8 @@ impl RehearseArgs {
 }
 
 fn is_built_in(incident: &Source) -> bool {
-    matches!(incident, Source::Embedded(name) if library::incidents().iter().any(|it| it.name == *name))
+    let mut all = library::incidents().iter();
+    all.any(|it| matches!(incident, Source::Embedded(name) if *name == it.name))
 }
 
 /// A player who names an incident meets it without a twist until they have won it.

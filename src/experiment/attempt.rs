@@ -82,6 +82,11 @@ impl Session {
     /// This run as a row of the debrief's comparison.
     pub(crate) fn into_outcome(mut self, name: &'static str, unavoidable: u64) -> Option<Outcome> {
         self.excuse(unavoidable);
-        Some(Outcome::of(name, &self.debrief()?, &self.run_summary()))
+        Some(Outcome::of(
+            name,
+            &self.debrief()?,
+            &self.run_summary(),
+            self.simulation().config(),
+        ))
     }
 }

@@ -32,7 +32,12 @@ impl Session {
             let lines = timeline.lines(COLUMNS, false).into_iter();
             lines.map(|(_, line)| line + "\n").collect()
         };
-        debrief.comparison = vec![Outcome::of("this attempt", &debrief, &summary)];
+        debrief.comparison = vec![Outcome::of(
+            "this attempt",
+            &debrief,
+            &summary,
+            self.simulation().config(),
+        )];
         debrief.summary = Some(Rendered {
             json: table.json(),
             text: table.debrief_text(COLUMNS),

@@ -15,7 +15,8 @@ const BRIEFING: &str = "Make every service and group that was healthy before the
 /// What a drill adds to its scenario.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Drill {
-    pub(crate) begins: SimTime,
+    /// `None` leaves that to the rule for any incident.
+    pub(crate) begins: Option<SimTime>,
     pub(crate) deadline: SimTime,
     /// The services and groups that must be healthy, and for how long.
     pub(crate) goals: Vec<String>,
@@ -47,10 +48,13 @@ impl Drill {
         let mut rehearsal = toml! {
             briefing = (format!("{} {BRIEFING}", description(scenario)))
             cause = ""
-            begins = (shown(self.begins))
             deadline = (shown(self.deadline))
             response = (self.response.clone())
         };
+        rehearsal.extend(
+            self.begins
+                .map(|it| ("begins".to_owned(), shown(it).into())),
+        );
         overlay(&mut rehearsal, table(&own, "rehearsal"));
         let end = self.deadline.max(SimTime::ZERO + scenario.config.duration);
         let mut root = toml! {

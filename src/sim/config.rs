@@ -109,10 +109,10 @@ pub struct Config {
 }
 
 impl Config {
-    /// When a load first rises or a producer starts late, no earlier than `from`, and its producer.
-    pub(crate) fn first_rise(&self, from: SimTime) -> Option<(SimTime, ProducerIndex)> {
-        let rises = self.producer_indices().zip(self.first_producers());
-        let rises = rises.flat_map(|(index, producer)| {
+    /// The times at which loads rise or producers start late, with those producers.
+    pub(crate) fn rises(&self) -> impl Iterator<Item = (SimTime, ProducerIndex)> {
+        let producers = self.producer_indices().zip(self.first_producers());
+        let rises = producers.flat_map(|(index, producer)| {
             let schedules = producer.loads.iter().map(|it| match &it.rate {
                 Rate::Steps(steps) => &steps[..],
                 Rate::Max => &[],
@@ -123,9 +123,7 @@ impl Config {
             let times = steps.map(|it| it[1].from).chain([producer.start]);
             times.map(move |at| (at, index))
         });
-        rises
-            .filter(|it| SimTime::ZERO < it.0 && from <= it.0)
-            .min()
+        rises.filter(|it| SimTime::ZERO < it.0)
     }
 
     /// The link between two hosts before any command.

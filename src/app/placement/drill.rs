@@ -43,9 +43,7 @@ pub(super) fn arrange(scenario: &Scenario, setting: Setting<'_>) -> Result<Arran
     let config = &scenario.config;
     let entries = scenario.document.timeline_entries().into_iter();
     let causes = entries.filter(|it| !it.is_routine).map(|it| it.at);
-    let causes: Vec<_> = causes
-        .chain(config.first_rise(SimTime::ZERO).map(|it| it.0))
-        .collect();
+    let causes: Vec<_> = causes.chain(config.rises().map(|it| it.0)).collect();
     let (Some(&begins), Some(&last)) = (causes.iter().min(), causes.iter().max()) else {
         return Err("its timeline has no fault, and no load rises".to_owned());
     };
@@ -54,7 +52,7 @@ pub(super) fn arrange(scenario: &Scenario, setting: Setting<'_>) -> Result<Arran
     let clients = scenario::clients(config).into_iter();
     let exact = clients.filter(|it| it.1.iter().all(|&it| is_exact(it, config)));
     let drill = Drill {
-        begins,
+        begins: Some(begins),
         deadline: within_limit((last + PAGE_WAIT).max(SimTime::ZERO + config.duration)),
         goals: exact.map(|it| it.0.to_owned()).collect(),
         hold: hold(config),
@@ -84,7 +82,10 @@ impl Maker<'_> {
     fn make(&mut self, actions: &[Given], paged: &Session) -> Result<Arranged, String> {
         let numbers = actions.iter().filter_map(|it| it.entry.as_ref());
         self.drill.actions = numbers.map(|it| it.number).collect();
-        let is_changed = actions.iter().any(|it| it.command.at <= paged.now());
+        self.drill.begins = None;
+        let begins = self.load()?.1.playbook.begins;
+        let is_changed =
+            paged.now() <= begins || actions.iter().any(|it| it.command.at <= paged.now());
         let unaided = is_changed.then(|| self.until_page()).transpose()?;
         let paged = unaided.as_ref().unwrap_or(paged);
         let page = paged
@@ -95,7 +96,6 @@ impl Maker<'_> {
         self.drill.response = actions.iter().map(|it| line(it, page, config)).collect();
         self.drill.response.dedup();
         self.drill.deadline = within_limit(page + TIME_LIMIT);
-        let begins = self.drill.begins;
         for (name, clients) in scenario::clients(config) {
             if !clients.iter().all(|&it| was_healthy(it, paged, begins)) {
                 self.drill.goals.retain(|it| it != name);

@@ -13,6 +13,7 @@ use serde::Serialize;
 
 use super::Format;
 use crate::app::batch::pool::{self, Pool};
+use crate::app::placement::open_rehearsal;
 use crate::app::placement::own_cluster::try_arrange;
 use crate::app::placement::setting::Setting;
 use crate::app::{print, refuse};
@@ -166,6 +167,7 @@ fn conclude(
 /// Fails if the incident or the host is invalid.
 fn play(job: &Job<'_>, mode: Mode) -> Result<Game, String> {
     let Setting { seed, set, .. } = job.setting;
+    open_rehearsal(job.incident, None, &[])?;
     let (arranged, runs) = match try_arrange(job.incident, job.setting)? {
         Ok(arranged) => {
             let scenario = arranged.open(seed, set)?;

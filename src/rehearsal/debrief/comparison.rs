@@ -5,6 +5,8 @@ use serde::Serialize;
 use super::Debrief;
 use crate::insight::comparison::Measure;
 use crate::insight::run_summary::RunSummary;
+use crate::sim::config::Config;
+use crate::sim::ids::GroupIndex;
 
 /// One run up to its verdict, with the counts of its summary.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -20,11 +22,27 @@ pub(crate) struct Outcome {
     pub(super) lost: u64,
     pub(super) duplicated: u64,
     pub(super) delayed: u64,
-    pub(super) peak_lag: u64,
+    /// By group.
+    #[serde(skip)]
+    pub(super) peak_lags: Vec<u64>,
+    /// The group that its summary shows.
+    #[serde(skip)]
+    pub(super) group: Option<GroupIndex>,
 }
 
 impl Outcome {
-    pub(crate) fn of(run: &'static str, debrief: &Debrief, summary: &RunSummary) -> Self {
+    pub(crate) fn of(
+        run: &'static str,
+        debrief: &Debrief,
+        summary: &RunSummary,
+        config: &Config,
+    ) -> Self {
+        let peak_lag = |it| {
+            summary
+                .measures
+                .of_group(Measure::PeakLag, it)
+                .unwrap_or(0.0) as u64
+        };
         let times = debrief.times;
         Self {
             run,
@@ -39,7 +57,8 @@ impl Outcome {
             lost: summary.count(Measure::Lost),
             duplicated: summary.count(Measure::Duplicated),
             delayed: summary.count(Measure::Late),
-            peak_lag: summary.count(Measure::PeakLag),
+            peak_lags: config.group_indices().map(peak_lag).collect(),
+            group: summary.worst_group,
         }
     }
 }

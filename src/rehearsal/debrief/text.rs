@@ -121,12 +121,15 @@ impl Page {
         let mut counts = COUNTS.to_vec();
         counts.retain(|(_, value)| runs.iter().any(|it| value(it) > 0));
         // Every group has some lag, so it tells something only if a response has cut it.
-        if runs.iter().any(|it| 2 * it.peak_lag < runs[1].peak_lag) {
-            counts.push(("Peak lag", |it| it.peak_lag));
-        }
+        let lag = |run: &Outcome| run.peak_lags.get(runs[0].group?.index()).copied();
+        let has_lag = runs
+            .iter()
+            .any(|it| lag(it).map(|it| 2 * it) < lag(&runs[1]));
 
         let header = ["", "Result", "Score", "Recovery"].into_iter();
-        let header = header.chain(counts.iter().map(|it| it.0));
+        let header = header
+            .chain(counts.iter().map(|it| it.0))
+            .chain(has_lag.then_some("Peak lag"));
         let mut rows = vec![header.map(str::to_owned).collect()];
         for (index, run) in runs.iter().enumerate() {
             let score = (index > 0 || debrief.is_scored).then(|| run.score.to_string());
@@ -138,6 +141,7 @@ impl Page {
                 recovery.unwrap_or_else(|| "none".to_owned()),
             ];
             row.extend(counts.iter().map(|(_, value)| count(value(run))));
+            row.extend(has_lag.then(|| count(lag(run).unwrap_or(0))));
             rows.push(row);
         }
         self.heading("Comparison");

@@ -16,6 +16,7 @@ use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::sim::command::operation::Verb;
 use crate::sim::config::ProducerConfig;
+use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::strings::{abridged, append, one_line};
 
@@ -116,30 +117,34 @@ impl Attempt<'_> {
             rows.push(row);
         }
 
-        let rise = config.first_rise(playbook.begins).map(|(at, producer)| {
+        let rise = self.rise().map(|(at, producer)| {
             let ProducerConfig { name, start, .. } = &config.producers[producer.index()];
             let text = if at == *start {
                 format!("producer `{name}` starts")
             } else {
                 format!("the load of `{name}` rises")
             };
-            let is_first = rows.iter().all(|it| it.kind != Kind::Cause || at <= it.at);
-            Row::new(at, if is_first { Kind::Cause } else { Kind::Step }, &text)
+            let page = self.rehearsal.called_at().unwrap_or(SimTime::NEVER);
+            let is_alone = rows.iter().all(|it| it.kind != Kind::Cause || page < it.at);
+            Row::new(at, if is_alone { Kind::Cause } else { Kind::Step }, &text)
         });
         let mut rows = folded(rows, FAULTS_MAX, "more command");
         rows.extend(rise);
         rows
     }
 
+    /// The incident's first rise of a load.
+    fn rise(&self) -> Option<(SimTime, ProducerIndex)> {
+        let rises = self.run.simulation().config().rises();
+        rises
+            .filter(|it| self.rehearsal.playbook().begins <= it.0)
+            .min()
+    }
+
     /// No replay has tested the chains, so only those that end at a known cause are told.
     fn mechanism(&self) -> Vec<Row> {
         let playbook = self.rehearsal.playbook();
-        let has_rise = self
-            .run
-            .simulation()
-            .config()
-            .first_rise(playbook.begins)
-            .is_some();
+        let has_rise = self.rise().is_some();
         let is_known = |it: &&TestedProblem| match it.explained.cause.command() {
             Some((at, command)) => playbook.begins <= at && !playbook.routine.contains(command),
             None => has_rise || it.faults.iter().any(|it| playbook.begins <= it.at),
@@ -201,15 +206,14 @@ impl Attempt<'_> {
     fn inputs(&self) -> Vec<Row> {
         let mut rows: Vec<Row> = Vec::new();
         let mut credited: Vec<(&Action, usize)> = Vec::new();
-        for entries in self.run.command_log().inputs() {
-            let Some(mut row) = self.input(entries) else {
+        for (entry, text) in self.run.command_log().inputs().flat_map(commands) {
+            let Some(mut row) = self.input(entry, text) else {
                 continue;
             };
-            let mut effective = entries.iter().filter(|it| !self.is_pending(it));
-            if let Some(action) = effective.find_map(|it| self.findings.response.action_of(it)) {
-                let is_with = |it: &&(&Action, usize)| match action.credit {
-                    Credit::Reverses(at) => it.0.at() == at,
-                    _ => std::ptr::eq(it.0, action),
+            let action = self.findings.response.action_of(entry);
+            if let Some(action) = action.filter(|_| !self.is_pending(entry)) {
+                let is_with = |it: &&(&Action, usize)| {
+                    std::ptr::eq(it.0, action) || self.reverses(action, it.0)
                 };
                 match credited.iter().find(is_with).map(|it| &mut rows[it.1]) {
                     Some(first) if first.at == row.at => {
@@ -234,21 +238,27 @@ impl Attempt<'_> {
         rows
     }
 
+    /// Whether an action is counted with an `earlier` one, which it undoes.
+    fn reverses(&self, action: &Action, earlier: &Action) -> bool {
+        let mut faults = self.findings.faults.iter();
+        matches!(action.credit, Credit::Reverses(_))
+            && faults.any(|it| {
+                earlier.has(&it.commands[0]) && it.commands.contains(&action.commands[0].command)
+            })
+    }
+
     /// Whether nothing of a command has taken effect yet.
     fn is_pending(&self, entry: &Entry) -> bool {
         let now = self.run.now();
         entry.is_in_progress(now) && entry.scheduled.iter().all(|it| now < it.at)
     }
 
-    /// The row of one line at the prompt, or of one key. Waiting has none.
-    fn input(&self, entries: &[Entry]) -> Option<Row> {
-        let change = entries.iter().find(|it| it.kind == log::Kind::Change);
-        let entry = change.or_else(|| entries.iter().find(|it| !it.has_verb(Verb::Wait)))?;
-        let at = entries[0].at;
+    fn input(&self, entry: &Entry, text: &str) -> Option<Row> {
+        let at = entry.at;
         let typed = |kind, verdict: Option<&str>| Row {
             is_command: true,
             verdict: verdict.map(str::to_owned),
-            ..Row::new(at, kind, &one_line(entry.quoted()))
+            ..Row::new(at, kind, &one_line(text))
         };
         let told = |text: &str| Row::new(at, Kind::Step, text);
         Some(match entry.kind {
@@ -265,6 +275,27 @@ impl Attempt<'_> {
             log::Kind::GaveUp => told("you end the rehearsal"),
         })
     }
+}
+
+/// The commands that stand for one input, with their texts: each of its changes, or else its first
+/// inspection or key. Waiting is none.
+fn commands(entries: &[Entry]) -> Vec<(&Entry, &str)> {
+    let mut changes: Vec<&Entry> = Vec::new();
+    for entry in entries.iter().filter(|it| it.kind == log::Kind::Change) {
+        if !changes.iter().any(|it| it.is_same_command(entry)) {
+            changes.push(entry);
+        }
+    }
+    if changes.len() > 1 {
+        return changes
+            .into_iter()
+            .map(|it| (it, it.line.as_str()))
+            .collect();
+    }
+    let main = changes
+        .pop()
+        .or_else(|| entries.iter().find(|it| !it.has_verb(Verb::Wait)));
+    Vec::from_iter(main.map(|it| (it, it.quoted())))
 }
 
 const fn is_inspection(row: &Row) -> bool {

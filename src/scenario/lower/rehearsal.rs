@@ -61,8 +61,12 @@ pub(super) fn playbook(
     let mut faults = timeline
         .iter()
         .filter(|(_, it)| !it.commands.iter().all(|step| routine.contains(step)));
-    let rise = config.first_rise(SimTime::ZERO).map(|it| it.0);
-    let cause = faults.next().map(|it| it.0).into_iter().chain(rise).min();
+    let fault = faults.next().map(|it| it.0);
+    // Beside a fault, a late start is only how the scenario begins.
+    let rises = config.rises();
+    let rises =
+        rises.filter(|(at, it)| fault.is_none() || *at != config.producers[it.index()].start);
+    let cause = rises.map(|it| it.0).chain(fault).min();
     let mut plan = Playbook {
         purpose: Purpose::Rehearsal,
         steps: playbook::steps(world, root, (config, &alert_names)),

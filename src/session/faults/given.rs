@@ -55,12 +55,16 @@ impl Session {
         all
     }
 
-    /// Whether both commands come from one line at the prompt.
+    /// Whether both commands come from one line at the prompt. In a rehearsal they must also be
+    /// alike, or a fix would excuse whatever shares its line.
     pub(crate) fn are_typed_together(&self, commands: [&Scheduled; 2]) -> bool {
-        self.command_log().inputs().any(|entries| {
-            let scheduled = || entries.iter().flat_map(|it| &it.scheduled);
-            commands.iter().all(|&own| scheduled().any(|it| it == own))
-        })
+        let entries = self.command_log().entries();
+        match commands.map(|own| entries.iter().find(|it| it.scheduled.contains(own))) {
+            [Some(one), Some(other)] => {
+                one.is_same_command(other) || (one.has_input_of(other) && !self.is_attempt())
+            }
+            _ => false,
+        }
     }
 
     /// Whether the simulation has refused a command, so that it did nothing.

@@ -151,11 +151,11 @@ fn the_debrief_quotes_inputs_and_lists_what_is_left() {
         "−25: unsent records: `kubectl scale deploy/audit --replicas=0`",
         "producer audit exited with",
         "−15: near diagnosis",
-        ": `kcat -L`\n",
+        "   kcat -L\n",
         "producer audit is stopped",
         "retention.ms is 600000 (was 604800000)",
-        "`diagnose rack-outage` (diagnosed)",
-        "`wait 5m` (waited)",
+        "   diagnose rack-outage\n",
+        "segment.ms=600000; kafka-configs.sh",
     ] {
         assert!(review.contains(part), "{part} in {review}");
     }
@@ -163,7 +163,7 @@ fn the_debrief_quotes_inputs_and_lists_what_is_left() {
 }
 
 #[test]
-fn the_debrief_has_late_starts_and_changed_acls() {
+fn the_debrief_has_changed_acls_and_takes_no_late_start_for_the_cause() {
     let acl = r#"acl = [{ principal = "*", operations = ["All"], topic = "orders" },
         { principal = "old", operations = ["Read"], topic = "orders" }]"#;
     let text = NIGHT.replace("timeline =", &format!("{acl}\ntimeline ="));
@@ -183,15 +183,13 @@ fn the_debrief_has_late_starts_and_changed_acls() {
     session.command("wait 1s").unwrap();
     let review = session.compared_debrief().unwrap().markdown();
     for part in [
-        "- 00:00:03: producer audit starts\n- 00:00:05: broker 2",
+        "text\n00:00:05 ▼ broker kill 2",
         "User:kept READ on TOPIC:LITERAL:orders is set (was not set)",
         "User:old READ on TOPIC:LITERAL:orders is not set (was set)",
     ] {
         assert!(review.contains(part), "{part} in {review}");
     }
-    assert!(
-        review.contains("restored, ACL ALLOW User:brief READ") && !review.contains("shop starts")
-    );
+    assert!(review.contains("restored, ACL ALLOW User:brief READ") && !review.contains("starts"));
 }
 
 #[test]
@@ -215,8 +213,7 @@ fn only_a_markdown_debrief_escapes_markup_and_its_cause_follows_the_score() {
     let markdown = sandbox.run("rehearse night.toml --script acts.txt", 0).out;
     let place = |part| markdown.find(part).unwrap();
     let cause = place(r"A \*power\* &lt;supply&gt; failed.");
-    assert!(place("Score:") < cause && cause < place("## Response times"));
-    assert!(markdown.contains("(diagnosed)"));
+    assert!(place("Score:") < cause && cause < place("## Timeline"));
     let cast = sandbox
         .run("record night.toml --script acts.txt --fps 5", 0)
         .out;
@@ -302,36 +299,13 @@ fn a_debrief_has_rounded_numbers_no_percentile_and_no_tick_for_a_wrong_cause() {
     sandbox.write("script.txt", script);
     let line = "rehearse stalled-fleet --variant 1 --mode operator --script script.txt";
     let debrief = sandbox.run(line, 0).has(" s from page to mitigation").out;
-    assert!(
-        debrief.contains("- [ ] playbook: Name the cause"),
-        "{debrief}"
-    );
-    assert!(debrief.contains("but the diagnosis was wrong"), "{debrief}");
+    assert!(debrief.contains("wrong diagnosis: quota"), "{debrief}");
     // Doing nothing lets the slow records expire, so its p99 would be the best.
-    let (summary, rest) = debrief.split_once("## Handover").expect("a handover");
+    let (summary, rest) = debrief.split_once("## Timeline").expect("a timeline");
     assert!(
         summary.contains("p99") && !rest.contains("p99"),
         "{debrief}"
     );
     let raw = regex::Regex::new(r"\.\d{3}s|\|\d{4}|\d{4} (records|allowed)").unwrap();
     assert_eq!(raw.find(&debrief), None, "{debrief}");
-}
-
-#[test]
-fn the_comparison_says_which_records_it_counts_as_late() {
-    let sandbox = Sandbox::empty();
-    sandbox.write("script.txt", "at page+1s give-up");
-    for (objective, note) in [
-        ("", "the scenario has no objective"),
-        (
-            "objective = { share = '99%', within = '30s' }",
-            "only acknowledgements slower than 30s",
-        ),
-    ] {
-        let text = NIGHT.replace("[rehearsal]", &format!("[rehearsal]\n{objective}"));
-        sandbox.write("night.toml", text);
-        sandbox
-            .run("rehearse night.toml --script script.txt", 1)
-            .has(note);
-    }
 }

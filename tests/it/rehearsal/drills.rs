@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::support::sandbox::Sandbox;
 
 const CLUSTER: &str = "
-scenario.duration = '2m'
+scenario.duration = '5m'
 cluster.brokers = 3
 topic = [{ name = 'orders', partitions = 6, replication-factor = 3, config.min.insync.replicas = 2 }]
 producer = [{ name = 'shop', load = [{ topic = 'orders', rate = 20, value.bytes = 5000 }] }]

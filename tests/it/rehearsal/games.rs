@@ -82,9 +82,9 @@ fn a_hot_partition_shows_among_a_harmless_acl_change_and_deployment() {
 #[test]
 fn a_diagnosis_without_changes_scores_100_if_the_incident_is_already_fixed() {
     let sandbox = Sandbox::empty();
-    let script = "at page+5s kubectl get events\nat page+9s diagnose acl-removed";
+    let script = "at page+5s kubectl get events\nat page+9s diagnose disk-full";
     sandbox.write("script.txt", script);
-    let line = "rehearse failed-invoices --variant 1 --twist already-fixed --mode operator \
+    let line = "rehearse missing-replica --variant 1 --twist already-fixed --mode operator \
                 --script script.txt --format json";
     let debrief = sandbox.run(line, 0).json();
     let [attempt, idle] = [0, 1].map(|run| &debrief["comparison"][run]);
@@ -121,10 +121,10 @@ fn an_alert_fires_for_the_broker_of_the_incident_and_pages_again_for_that_of_the
             .word(),
         "FIRING"
     );
-    assert_eq!(pages(&session), 0);
+    assert_eq!(pages(&session), 1);
     // The crash comes after 20 s, and the next scrape and evaluation within 5 s each.
     session.command("wait 30s").expect("a wait");
-    assert_eq!(pages(&session), 1);
+    assert_eq!(pages(&session), 2);
     let users = session
         .command("kafka-configs.sh --describe --entity-type users")
         .expect("users");

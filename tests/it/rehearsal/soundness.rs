@@ -190,6 +190,8 @@ fn killing_a_leader_is_open_if_its_producer_lacks_acks_all() {
 #[test]
 fn a_scenario_that_fails_records_needs_a_runbook_that_prevents_that() {
     let report = runbook(TWO_DOWN, "kafka-topics.sh --describe", "", 1);
+    assert_reason(&report, "not resolved");
+    let report = runbook(TWO_DOWN, "kafka-topics.sh --describe", "--at 20s", 1);
     assert_reason(&report, "which the runbook does not prevent");
     runbook(TWO_DOWN, "broker start 2,3", "--set duration=300s", 0);
 

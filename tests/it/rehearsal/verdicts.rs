@@ -296,10 +296,8 @@ fn stopping_the_culprit_is_free_unless_it_rules_out_a_goal() {
     };
     let line = "rehearse s.toml --mode operator --script a.txt";
 
-    with_job("")
-        .run(line, 0)
-        .has("none (containment)")
-        .has("(0% used)");
+    let printed = with_job("").run(line, 0).has("none (containment)");
+    assert!(!printed.out.contains("error budget"), "{}", printed.out);
 
     let goal = r#"{ name = "job writes", metric = "producer.job.kdrill-records-acked", increase-over = "10s", above = 1 },"#;
     let printed = with_job(goal).run(line, 1).has("rules out the win");

@@ -29,7 +29,8 @@ const NOTICE: SimSpan = SimSpan::from_seconds(2);
 /// The longest time between two restarts of one rollout.
 const ROLLOUT_PAUSE: SimSpan = SimSpan::from_seconds(60);
 
-/// The actions up to `until`, with no credit yet. A problem would be worse without a `helpful` fault.
+/// The actions up to `until`, with no credit yet. A problem would be worse without a `helpful`
+/// fault.
 pub(super) fn actions(
     run: &Session,
     faults: &[Fault],

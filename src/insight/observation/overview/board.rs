@@ -182,8 +182,9 @@ impl Board {
         same.map_or_else(|| values.into(), Arc::clone)
     }
 
-    /// Partitions that refuse writes come first. Then the subjects of firing alerts do, led by the one in the latest page's text. Among
-    /// healthy partitions, those of the topics that a paged producer writes to come first.
+    /// Partitions that refuse writes come first. The subjects of firing alerts follow, led by the
+    /// one in the latest page's text. Among healthy partitions, those of the topics that a paged
+    /// producer writes to come first.
     fn rank(&self, table: Table, monitor: &Monitor, now: SimTime) -> Vec<usize> {
         let mut paged = SortedMap::new();
         let mut producers = Vec::new();

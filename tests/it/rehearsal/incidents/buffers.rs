@@ -149,7 +149,7 @@ fn a_restart_loses_the_buffered_records_even_with_the_right_fix() {
         let script = format!("{restart}\nat page+30s {}", case.fixes[0]);
         let debrief = Play::of(case.name, Way::Operator, &script).debrief();
         let text = debrief.markdown();
-        let is_lost = text.contains("[ ] no record was lost in a producer restart");
+        let is_lost = text.contains("Goal not met: no record was lost in a producer restart");
         assert!(debrief.verdict == "lost" && is_lost, "{text}");
     }
 }

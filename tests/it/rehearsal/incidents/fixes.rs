@@ -196,7 +196,7 @@ fn a_failed_inspection_is_a_finding_and_a_failed_change_is_an_error() {
         "ssh nope df -h",
         "query rate(",
     ] {
-        let printed = rehearse(inspection, 0).has("Script lines that failed - line 1 failed: ");
+        let printed = rehearse(inspection, 0).has("In the script, line 1 failed: ");
         assert!(printed.err.contains("warning: line 1 failed: "));
     }
     for change in [
