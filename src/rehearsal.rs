@@ -350,6 +350,7 @@ impl Rehearsal {
         let harms = self.losses(given, simulation, insight);
         let losses = Losses {
             harms: &harms,
+            pauses: &self.pauses,
             may_skip: self
                 .config
                 .group_indices()

@@ -107,11 +107,16 @@ impl Node {
         }
     }
 
-    /// Itself without its outermost filters.
-    pub(super) fn unfiltered(&self) -> &Self {
+    /// Itself without its outermost filters, also within `max`.
+    pub(super) fn unfiltered(&self) -> Self {
         match self {
-            Self::Binary(it) => it.filtered().map_or(self, Self::unfiltered),
-            _ => self,
+            Self::Binary(it) => it.filtered().map_or_else(|| self.clone(), Self::unfiltered),
+            Self::Aggregate(it) if it.is_maximum => {
+                let mut aggregation = it.clone();
+                aggregation.input = it.input.unfiltered();
+                Self::Aggregate(aggregation)
+            }
+            _ => self.clone(),
         }
     }
 

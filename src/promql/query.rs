@@ -159,17 +159,16 @@ impl Query {
     /// For an alert's condition that holds at this time: the value that it compares with its
     /// threshold, and the first series for which it holds.
     pub(crate) fn measured(&self, store: &Store, at_ms: i64) -> Option<(Self, Labels)> {
-        let with = |root: &Node| Self {
-            root: root.clone(),
+        let with = |root| Self {
+            root,
             ..self.clone()
         };
-        self.root
-            .alternatives()
-            .into_iter()
-            .find_map(|it| match with(it).eval(store, at_ms) {
+        self.root.alternatives().into_iter().find_map(|it| {
+            match with(it.clone()).eval(store, at_ms) {
                 Ok(Value::Vector(all)) => Some((with(it.unfiltered()), all.into_iter().next()?.0)),
                 _ => None,
-            })
+            }
+        })
     }
 
     /// [`Query::eval_within`] with a fresh work allowance.

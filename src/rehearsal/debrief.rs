@@ -23,6 +23,8 @@ use actions::{ActionLine, Diagnosis, RequirementLine, StepLine};
 use comparison::Outcome;
 use incident::{GoalLine, PageLine, Times};
 
+pub(crate) use incident::FaultLine;
+
 /// The result of a rehearsal. Times are simulated seconds since the start of the run.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Debrief {
@@ -103,6 +105,8 @@ pub struct Debrief {
     pub budget: Option<Budget>,
     /// Bad records that the error budget does not count.
     pub(crate) unavoidable: u64,
+    /// The scenario's faults so far, with the routine changes that the timeline leaves out.
+    pub(crate) faults: Vec<FaultLine>,
     /// Added by `report`, which lays them out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) summary: Option<Rendered>,
@@ -142,6 +146,7 @@ pub(crate) struct Played<'a> {
     pub(crate) handover: Handover,
     pub(crate) clock: Clock,
     pub(crate) focus: Option<String>,
+    pub(crate) faults: Vec<FaultLine>,
     /// The reference solution, as it is typed in the attempt's mode.
     pub(crate) solution: Vec<String>,
 }
@@ -212,6 +217,7 @@ impl Debrief {
             unavoidable: playbook.unavoidable,
             summary: None,
             timeline: None,
+            faults: run.faults,
             cause: playbook.cause.trim().to_owned(),
             solution: run.solution,
             trap: playbook

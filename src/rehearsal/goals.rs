@@ -2,20 +2,22 @@
 //! meet them.
 //!
 //! A goal that limits lag counts at least the records that the group has really not consumed. A
-//! goal that limits the latency of producers has no value while all of them have exited.
+//! goal that limits the latency of producers has no value while all of them have exited. A client
+//! is not healthy only because it has little to do.
 
-use super::handover::{Harm, Risk};
+use super::handover::{Harm, Pauses, Risk};
 use super::playbook::{Playbook, Predicate};
 use super::steps::Sample;
 use super::watch::Watch;
 use crate::compact::SortedMap;
 use crate::insight::Insight;
+use crate::insight::diagnosis::warning;
 use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::sim::Simulation;
 use crate::sim::command::{Command, ProducerFault};
-use crate::sim::config::Config;
+use crate::sim::config::{Config, LoadConfig};
 use crate::sim::ids::{GroupIndex, ProducerIndex, TopicPartition};
 use crate::sim::simulation::backlog::Backlog;
 use crate::sim::view::ProcessState;
@@ -45,6 +47,7 @@ pub(super) struct Losses<'a> {
     pub(super) harms: &'a [Harm],
     /// By group: whether the incident allows it to skip records.
     pub(super) may_skip: Vec<bool>,
+    pub(super) pauses: &'a Pauses,
 }
 
 type Backlogs = Vec<SortedMap<TopicPartition, Backlog>>;
@@ -92,6 +95,13 @@ impl Exemptions {
             backlogs = self.backlogs(simulation, sample, &losses.may_skip);
         }
         for goal in goals {
+            if let Predicate::Healthy(clients) = goal.predicate()
+                && clients
+                    .iter()
+                    .any(|&it| is_starved(it, losses.pauses, insight, simulation.config()))
+            {
+                goal.lapse(sample.now);
+            }
             let metrics = limited(goal.predicate());
             let is_limit = !metrics.is_empty();
             let is_void = is_limit && metrics.iter().all(|&it| self.is_silenced(it, insight));
@@ -153,6 +163,35 @@ impl Exemptions {
         let view = insight.producers().get(producer.index());
         view.is_some_and(|it| it.state == ProcessState::Exited)
             && !self.may_stop.contains(&producer)
+    }
+}
+
+/// Whether the operator holds a producer below half of its first rate, or a group has records that
+/// it may not read for lack of replicas.
+fn is_starved(
+    client: warning::Subject,
+    pauses: &Pauses,
+    insight: &Insight,
+    config: &Config,
+) -> bool {
+    match client {
+        warning::Subject::Producer(producer) if pauses.holds_back(producer) => {
+            let loads = config.producers[producer.index()].loads.iter();
+            let usual: f64 = loads.map(LoadConfig::first_rate).sum();
+            2.0 * insight.producers()[producer.index()].rate_asked < usual
+        }
+        warning::Subject::Group(group) => {
+            let read = insight
+                .groups()
+                .get(group.index())
+                .map_or(&[][..], |it| &it.partitions);
+            insight.partitions().iter().any(|it| {
+                it.isr.len() < it.min_isr
+                    && it.high_watermark < it.log_end_offset
+                    && read.iter().any(|own| own.partition == it.index)
+            })
+        }
+        _ => false,
     }
 }
 

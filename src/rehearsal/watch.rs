@@ -31,6 +31,8 @@ pub(super) struct Watch {
     lookback: usize,
     sample: SimSpan,
     events: u64,
+    /// When a client that must be healthy was last seen not to be, without being in trouble.
+    lapsed: SimTime,
     since: Option<SimTime>,
     seen: Option<f64>,
     /// Whether a Prometheus rule fires; it applies `for` itself.
@@ -85,6 +87,7 @@ impl Watch {
             lookback: lookback as usize,
             sample: config.sample,
             events: 0,
+            lapsed: SimTime::ZERO,
             since: None,
             seen: None,
             is_firing: None,
@@ -96,6 +99,10 @@ impl Watch {
         if let Predicate::Event(check) = &*self.predicate {
             self.events += u64::from(judge::matches(check, event, config));
         }
+    }
+
+    pub(super) const fn lapse(&mut self, now: SimTime) {
+        self.lapsed = now;
     }
 
     /// Evaluates the condition at `now`. `firing` has the state of each alert.
@@ -151,7 +158,7 @@ impl Watch {
                 let periods = clients
                     .iter()
                     .filter_map(|&it| insight.trouble_of(it).last());
-                let last = periods.map(|it| it.to).max().unwrap_or_default();
+                let last = periods.map(|it| it.to).fold(self.lapsed, SimTime::max);
                 self.since = (TROUBLE_INTERVAL.max(self.sample) < now.since(last)).then_some(last);
                 return;
             }

@@ -44,7 +44,6 @@ pub(crate) use focus::BYSTANDERS;
 pub(crate) use game::{Game, TIME_LIMIT};
 pub(crate) use generated::cluster as generated_cluster;
 pub(super) use needs::NEED_NAMES;
-pub(crate) use roles::first_rate;
 pub(crate) use variant::common_briefing;
 pub(crate) use victims::{Host, PartitionLoad, Victims};
 

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use crate::command::prompt::table::{Line, SessionCommand};
 use crate::command::{self, Parsed, prompt};
+use crate::compact::Sort;
+use crate::insight::observation::events::action;
 use crate::insight::observation::monitor::and_more;
 use crate::os::interrupt;
-use crate::rehearsal::debrief::{Debrief, Played};
+use crate::rehearsal::debrief::{Debrief, FaultLine, Played};
 use crate::rehearsal::handover::Handover;
 use crate::rehearsal::log::{Entry, Kind};
 use crate::rehearsal::playbook::{Playbook, Predicate};
@@ -190,8 +192,35 @@ impl Session {
             handover,
             clock: self.clock(),
             focus: self.focus_note(),
+            faults: self.fault_lines(),
             solution: solution.collect(),
         }))
+    }
+
+    /// The timeline so far. Of one time, single commands come first, and clients that start last.
+    fn fault_lines(&self) -> Vec<FaultLine> {
+        let config = self.simulation.config();
+        let mut commands = Vec::new();
+        let mut operations = Vec::new();
+        for (at, operation) in &config.timeline {
+            if let Some(text) = operation.command().and_then(|it| action::words(it, config)) {
+                commands.push((*at, text));
+            } else {
+                operations.push((*at, operation.line.clone()));
+            }
+        }
+        let mut faults: Vec<_> = commands
+            .into_iter()
+            .chain(operations)
+            .chain(self.late_starts())
+            .collect();
+        faults.retain(|it| it.0 <= self.now());
+        faults.stable_sort_by_key(|it| it.0);
+        let lines = faults.into_iter().map(|(at, text)| FaultLine {
+            at: at.as_seconds(),
+            text,
+        });
+        lines.collect()
     }
 
     /// A script line as an operator types it: nobody crashes a service, but scales it to zero.
@@ -206,6 +235,29 @@ impl Session {
             line.command = format!("kubectl scale deploy/{name} --replicas=0");
         }
         line
+    }
+
+    /// The clients that the scenario starts after time zero, with one line for each time.
+    fn late_starts(&self) -> Vec<(SimTime, String)> {
+        let config = &self.spec.scenario.config;
+        let producers = config
+            .producers
+            .iter()
+            .map(|it| (it.start, "producer", &it.name));
+        let members = config.first_consumers().iter();
+        let groups = members.map(|it| (it.start, "group", &config.groups[it.group.index()].name));
+        let mut all: Vec<_> = producers.chain(groups).collect();
+        all.retain(|it| it.0 > SimTime::ZERO);
+        all.stable_sort_by_key(|it| it.0);
+        all.dedup();
+        let lines = all.chunk_by(|a, b| a.0 == b.0).map(|together| {
+            let (at, kind, name) = together[0];
+            (
+                at,
+                and_more(&format!("{kind} {name} starts"), together.len()),
+            )
+        });
+        lines.collect()
     }
 
     /// The run at the time of its verdict, which a frame or a seek may have passed.

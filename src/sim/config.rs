@@ -395,6 +395,18 @@ pub enum Rate {
     Steps(Vec<RateStep>),
 }
 
+impl LoadConfig {
+    /// The records per second at which it starts; 0 without a limit.
+    pub(crate) fn first_rate(&self) -> f64 {
+        match &self.rate {
+            Rate::Steps(steps) => steps
+                .first()
+                .map_or(0.0, |it| it.micro_records_per_second as f64 / 1e6),
+            Rate::Max => 0.0,
+        }
+    }
+}
+
 /// One step of a rate schedule.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct RateStep {

@@ -115,8 +115,8 @@ fn scripts_play_to_their_last_line() {
     let sandbox = Sandbox::of(FIRST);
     sandbox
         .run("rehearse slow-acks --script rehearsal.script", 0)
-        .has("`kafka-topics.sh --describe --topic orders`")
-        .has("`broker stop 3`");
+        .has("kafka-topics.sh --describe --topic orders")
+        .has("● broker stop 3");
     sandbox
         .run(
             "record scenario.toml --keys demo.keys --to 20s --speed 2 --fps 5",

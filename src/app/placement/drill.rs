@@ -15,11 +15,11 @@ use crate::os::task::Task;
 use crate::rehearsal::Mode;
 use crate::rehearsal::operator::ESCALATION;
 use crate::scenario::drill::Drill;
-use crate::scenario::transplant::{TIME_LIMIT, first_rate};
+use crate::scenario::transplant::TIME_LIMIT;
 use crate::scenario::{self, Scenario};
 use crate::session::faults::given::Given;
 use crate::session::{Memory, Session};
-use crate::sim::config::{Config, DURATION_MAX};
+use crate::sim::config::{Config, DURATION_MAX, LoadConfig};
 use crate::sim::time::{SimSpan, SimTime};
 
 const PREPARING: &str = "preparing the drill";
@@ -229,7 +229,7 @@ fn hold(config: &Config) -> SimSpan {
     let rates = config
         .producers
         .iter()
-        .map(|it| it.loads.iter().map(first_rate).sum::<f64>());
+        .map(|it| it.loads.iter().map(LoadConfig::first_rate).sum::<f64>());
     let seconds = rates
         .filter(|&it| it > 0.0)
         .map(|it| (RECORDS_MIN / it) as u64);

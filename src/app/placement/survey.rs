@@ -7,7 +7,7 @@ use crate::app::options::focus::VICTIMS;
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::observation::metrics::path::resolve;
 use crate::scenario::transplant::{
-    BYSTANDERS, Host, PartitionLoad, changes_host, first_rate, generated_cluster,
+    BYSTANDERS, Host, PartitionLoad, changes_host, generated_cluster,
 };
 use crate::scenario::{self, Overrides, Scenario, focus_override, select};
 use crate::session::{Memory, Session};
@@ -58,7 +58,7 @@ fn open_host(setting: &Setting<'_>) -> Result<(Scenario, Option<String>, String)
 
 fn is_slow(config: &Config) -> bool {
     let loads = config.producers.iter().flat_map(|it| &it.loads);
-    let batches = loads.map(|it| first_rate(it).min(LOAD_BATCHES_PER_SECOND_MAX));
+    let batches = loads.map(|it| it.first_rate().min(LOAD_BATCHES_PER_SECOND_MAX));
     batches.sum::<f64>() >= SLOW_BATCHES_PER_SECOND
 }
 

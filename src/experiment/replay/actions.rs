@@ -6,6 +6,7 @@
 //! replay only qualifies the credit.
 
 mod find;
+pub(crate) mod goals;
 
 use std::rc::Rc;
 
@@ -25,6 +26,7 @@ use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::session::faults::given::Given;
 use crate::sim::time::{SimSpan, SimTime};
+use goals::GoalCredit;
 
 /// A warning about a rebalance is raised within this time.
 const REBALANCE: SimSpan = SimSpan::from_seconds(60);
@@ -52,6 +54,10 @@ pub(crate) struct Action {
     pub(crate) credit: Credit,
     /// `None` if that adds nothing to its credit, or was not measured.
     pub(crate) hindsight: Option<Hindsight>,
+    /// `None` unless it has changed when a rehearsal's goals are met.
+    pub(crate) goals: Option<GoalCredit>,
+    /// The records that were due, and that it kept from being offered.
+    pub(crate) shed: u64,
 }
 
 /// What the run without only one action adds to its credit.
@@ -98,16 +104,21 @@ impl Action {
         self.effects().iter().any(Effect::is_felt)
     }
 
-    /// Whether it has a gain that is not paid for with a notable share of the `delivered` records,
-    /// as when a change keeps a producer from writing.
+    /// Whether it has only gains, or has helped to meet a rehearsal's goals. Those must not be paid
+    /// for with a notable share of the `delivered` records.
     pub(crate) fn helps(&self, delivered: u64) -> bool {
-        let is_costly = |it: &Effect| {
-            it.figure == Figure::Missed
-                && !it.is_gain()
-                && is_remarkable(it.size() as u64, delivered)
-        };
-        self.credit == Credit::Needed
-            || (self.gain().is_some() && !self.effects().iter().any(is_costly))
+        let mut costs = self.effects().iter().filter(|it| !it.is_gain());
+        match self.goals {
+            Some(goals) => {
+                let is_high = |it: &Effect| {
+                    it.figure == Figure::Missed && is_remarkable(it.size() as u64, delivered)
+                };
+                goals.is_gain() && !costs.any(is_high)
+            }
+            None => {
+                self.credit == Credit::Needed || (self.gain().is_some() && costs.next().is_none())
+            }
+        }
     }
 
     /// Compares the run with one `without` only this action, because its worth can depend on the
@@ -146,13 +157,7 @@ impl Action {
                 is_open: false,
                 ..first
             };
-            // The later actions may only have met the goals later.
-            let sooner = scale.effect(Figure::Recovery, runs);
-            let sooner = sooner.filter(|_| first.figure == Figure::Outage);
-            let later = scale
-                .effect(first.figure, runs)
-                .or(sooner)
-                .unwrap_or(nothing);
+            let later = scale.effect(first.figure, runs).unwrap_or(nothing);
             let change = (first.before - first.after) - (later.before - later.after);
             if later != nothing && later.is_gain() != first.is_gain() {
                 *effects = overall;
@@ -472,7 +477,11 @@ impl Replayer<'_> {
             let mut after = self.outcome_with(actions, &kept)?;
 
             // Otherwise the start after a useless stop would save all that the stop had cost.
-            let helps = in_main(&scale.effects([&before, &after])).is_some_and(|it| it.is_gain());
+            let runs = [&*before, &*after];
+            let mut own = in_main(&scale.effects(runs))
+                .into_iter()
+                .chain(scale.goal_effect(runs));
+            let helps = own.any(|it| it.is_gain());
             let reversals = self.reversals(actions, index);
             if !helps && !reversals.is_empty() {
                 for &later in &reversals {
@@ -487,7 +496,10 @@ impl Replayer<'_> {
             let others: Vec<_> = all
                 .map(|it| it != index && (helps || !reversals.contains(&it)))
                 .collect();
-            if let Some(without) = self.outcome_with(actions, &others) {
+            let without = self.outcome_with(actions, &others);
+            actions[index].goals = GoalCredit::of(scale, [&before, &after], without.as_deref());
+            actions[index].shed = scale.shed(&after).saturating_sub(scale.shed(&before));
+            if let Some(without) = without {
                 if kept.contains(&false) {
                     actions[index].revise(main, scale, &without);
                 }

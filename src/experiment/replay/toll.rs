@@ -294,6 +294,8 @@ impl<'a> Scale<'a> {
         let records = |share: f64| (2.0 * second).max(share * larger).min(larger / 2.0);
 
         let least = match figure {
+            // A rehearsal ends while records are under way, and each restart skips some.
+            Figure::Missed if toll.goals.is_some() => records(0.01).max(RECORDS_MIN).max(second),
             Figure::Missed => records(0.01).max(RECORDS_MIN),
             Figure::Late => records(0.1).max(RECORDS_MIN),
             Figure::ReadersWait => (0.1 * larger).max(BLOCKED_SECONDS),
@@ -334,19 +336,15 @@ impl<'a> Scale<'a> {
         measure == Some(Measure::PeakLag)
     }
 
-    /// What differs about a rehearsal's goals, and then about the harm.
-    pub(super) fn effects(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
-        let goals = [Figure::Outage, Figure::Recovery].map(|it| self.effect(it, runs));
-        goals
-            .into_iter()
-            .flatten()
-            .chain(self.harms(runs))
-            .collect()
+    /// What differs about a rehearsal's goals.
+    pub(super) fn goal_effect(self, runs: [&ReplayOutcome; 2]) -> Option<Effect> {
+        let figures = [Figure::Outage, Figure::Recovery];
+        figures.into_iter().find_map(|it| self.effect(it, runs))
     }
 
     /// The first figure that differs, in the problem's own measure if that does. The first gain
     /// follows a cost, and every harm to records is listed.
-    fn harms(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
+    pub(super) fn effects(self, runs: [&ReplayOutcome; 2]) -> Vec<Effect> {
         use Figure as F;
         let mut figures = vec![
             F::Missed,
@@ -403,11 +401,17 @@ impl<'a> Scale<'a> {
             all.retain(|it| it.figure != F::Late || !it.is_gain());
         }
 
+        // Holding producers up also lowers their readers' lag.
+        let is_for_readers = all
+            .first()
+            .is_some_and(|it| it.is_gain() && it.figure.is_about_readers());
+        let is_bought = |it: &Effect| is_for_readers && it.figure == F::Late;
         let first = all.first().map(|it| it.figure);
         let gain = all.iter().find(|it| it.is_gain()).map(|it| it.figure);
         all.retain(|it| {
             [first, gain].contains(&Some(it.figure))
-                || ((it.figure == F::Missed || it.figure.is_damage()) && !it.is_gain())
+                || (!it.is_gain()
+                    && (it.figure == F::Missed || it.figure.is_damage() || is_bought(it)))
         });
         all
     }

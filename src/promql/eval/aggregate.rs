@@ -44,6 +44,7 @@ pub(in crate::promql) struct Aggregation {
     grouping: Grouping,
     parameter: Option<Node>,
     pub(super) input: Node,
+    pub(super) is_maximum: bool,
 }
 
 impl Aggregation {
@@ -71,6 +72,7 @@ impl Aggregation {
             grouping,
             parameter,
             input,
+            is_maximum: name == "max",
         })
     }
 

@@ -1,4 +1,4 @@
-//! What happened, as a debrief lists it: key times, pages and goals.
+//! What happened, as a debrief lists it: key times, pages, goals and faults.
 
 use serde::Serialize;
 
@@ -49,6 +49,14 @@ pub struct GoalLine {
     /// What the goal needs and its last value, if it has one.
     #[serde(skip)]
     pub(crate) condition: Option<String>,
+}
+
+/// A command of the scenario's timeline, or the start of a client.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub(crate) struct FaultLine {
+    /// Seconds since the start of the run.
+    pub(crate) at: f64,
+    pub(crate) text: String,
 }
 
 pub(super) fn times(rehearsal: &Rehearsal, entries: &[Entry], verdict: Verdict) -> Times {

@@ -57,7 +57,6 @@ impl Page {
     pub(super) fn heading(&mut self, text: &str) {
         self.space();
         self.push(Role::Heading, text);
-        self.space();
     }
 
     /// Ends a block with one empty line.
@@ -104,7 +103,7 @@ impl Page {
             .filter(|it| it.standing != Standing::Unfinished)
             .collect();
         if rows.is_empty() {
-            return self.paragraph(Handover::EMPTY);
+            return self.push(Role::Text, Handover::EMPTY);
         }
         self.push(Role::Markup, format!("|{}|", Handover::COLUMNS.join("|")));
         self.push(Role::Markup, "|---|---|---|---|");

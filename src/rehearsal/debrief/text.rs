@@ -146,18 +146,14 @@ impl Page {
         }
         self.heading("Comparison");
         self.table(&rows);
-        self.paragraph("Recovery counts from the page. Each run counts records until its result,");
-        self.push(
-            Role::Text,
-            "and the timeline's replays until that of this attempt.",
-        );
+        self.paragraph("Recovery counts from the page. Each run ends with its own result.");
         debrief
             .focus
             .iter()
             .for_each(|it| self.push(Role::Text, it));
         for (label, lines) in [
             ("Reference", &debrief.solution),
-            ("Does not work", &debrief.trap),
+            ("Does not help", &debrief.trap),
         ] {
             let lines: Vec<_> = lines.iter().map(|it| code(it)).collect();
             if !lines.is_empty() {

@@ -111,7 +111,7 @@ impl Pause {
             Limit::Rate { .. } => "slowed down",
         };
         format!(
-            "producer {} never sent {} while it was {state} for {}",
+            "producer {} was kept from sending {} while it was {state} for {}",
             names::producer(config, self.producer),
             count(self.withheld(), "record"),
             number::span(SimSpan::from_seconds(self.span.as_millis() / 1_000))
@@ -120,6 +120,12 @@ impl Pause {
 }
 
 impl Pauses {
+    pub(crate) fn holds_back(&self, producer: ProducerIndex) -> bool {
+        self.0
+            .iter()
+            .any(|it| it.producer == producer && !it.is_over)
+    }
+
     /// Takes the command with this log index. A producer that the operator has added is left out.
     pub(super) fn add(&mut self, index: usize, entry: &Entry, healthy: &State) {
         if entry.team().is_some() {

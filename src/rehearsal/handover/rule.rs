@@ -21,7 +21,7 @@ pub(super) struct Rule<'a> {
     survey: &'a Survey<'a>,
     /// The changes that the solution or a step calls for.
     prescribed: Vec<Effect>,
-    /// The clients that these stop, throttle or redeploy.
+    /// The clients that these stop, throttle or redeploy, or else whose load is the cause.
     fixed_clients: Vec<Peer>,
     /// The parts that have a fault, or suffer from one.
     affected: SortedSet<PropertyOwner>,
@@ -46,6 +46,7 @@ impl<'a> Rule<'a> {
             .iter()
             .filter(is_of_client)
             .flat_map(|it| it.property.hosts(survey.simulation))
+            .chain(survey.surging())
             .collect();
         let hosts = survey.affected_hosts();
         let topics = hosts

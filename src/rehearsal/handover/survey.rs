@@ -376,7 +376,20 @@ impl<'a> Survey<'a> {
         let hosts = properties.iter().flat_map(|it| it.hosts(self.simulation));
         hosts
             .chain(self.rehearsal.victims.iter().copied())
+            .chain(self.surging())
             .collect()
+    }
+
+    /// The producers whose load has risen in an incident without a solution, which would name them.
+    pub(super) fn surging(&self) -> impl Iterator<Item = Peer> {
+        let playbook = self.playbook();
+        let is_unsolved = playbook.solution.lines.is_empty() && !playbook.is_maintenance();
+        let period = playbook.begins..=self.state.at;
+        let rises = self
+            .config()
+            .rises()
+            .filter(move |it| is_unsolved && period.contains(&it.0));
+        rises.map(|it| Peer::Producer(it.1))
     }
 
     /// Whether an application writes or reads a topic.

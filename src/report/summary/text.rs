@@ -4,6 +4,7 @@ use anstyle::AnsiColor;
 
 use super::sparkline::CELLS;
 use super::{Mark, Row, SummaryTable};
+use crate::insight::run_summary::RowKind;
 use crate::report::text::COLUMNS;
 use crate::report::timeline::Kind;
 use crate::sim::time::SimTime;
@@ -57,13 +58,11 @@ impl SummaryTable {
         self.draw(COLUMNS, style, lines_max)
     }
 
-    /// The table for a debrief. A row that is fine has one clause, and batches have none.
+    /// The table for a debrief: the delivery, and the rows that are not fine.
     pub(in crate::report) fn debrief_text(&self, columns: usize) -> String {
         let mut table = self.clone();
-        table.rows.retain(|it| it.mark.is_some());
-        for row in table.rows.iter_mut().filter(|it| it.mark == Some(Mark::Ok)) {
-            row.clauses.truncate(1);
-        }
+        let is_shown = |it: &Row| it.kind == RowKind::Delivery || it.mark > Some(Mark::Ok);
+        table.rows.retain(is_shown);
         table.draw(columns, Style::default(), |_| usize::MAX)
     }
 

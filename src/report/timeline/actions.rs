@@ -1,6 +1,7 @@
 //! Words what each action did, and what the run would have been without any.
 
 use super::{Kind, Row};
+use crate::experiment::replay::actions::goals::GoalCredit;
 use crate::experiment::replay::actions::{Action, Credit, Hindsight, Response};
 use crate::experiment::replay::outlook::Outlook;
 use crate::experiment::replay::toll::{Effect, Figure};
@@ -43,21 +44,41 @@ pub(super) fn row(action: &Action, outlook: &Outlook, clock: Clock) -> Row {
     row
 }
 
+/// [`credit`] in a debrief, which begins with the goals, and has no other place for shed records.
+pub(super) fn credit_in_attempt(row: &mut Row, action: &Action, clock: Clock) {
+    credit(row, action, clock);
+    let is_idle = matches!(&action.credit, Credit::Effects(it) if it.is_empty());
+    let is_implied = action.goals.is_some() && action.credit == Credit::Needed;
+    let harms = row.verdict.take().filter(|_| !is_idle && !is_implied);
+    let goals = action.goals.map(|it| match it {
+        GoalCredit::Own(effect) => phrase(&effect, &[]),
+        GoalCredit::Shared(_, None) => "met the goals (as the later actions would have)".to_owned(),
+        GoalCredit::Shared(_, Some(sooner)) => {
+            format!("{} than the later actions would have", phrase(&sooner, &[]))
+        }
+        GoalCredit::Needed => "needed for the goals".to_owned(),
+    });
+    let is_counted = action.shed > 0 && row.effects.iter().any(|it| it.figure == Figure::Missed);
+    let shed =
+        is_counted.then(|| format!("counting {} as missed", count(action.shed, "shed record")));
+
+    let parts: Vec<_> = [goals, harms, shed].into_iter().flatten().collect();
+    row.effects
+        .splice(..0, action.goals.and_then(GoalCredit::effect));
+    row.verdict = Some(match parts.join(", ") {
+        none if none.is_empty() => "no effect on records or goals".to_owned(),
+        text => text,
+    });
+}
+
 /// Gives a row the verdict and the effects of its action.
-pub(super) fn credit(row: &mut Row, action: &Action, clock: Clock) {
+fn credit(row: &mut Row, action: &Action, clock: Clock) {
     row.verdict = Some(match &action.credit {
         Credit::Effects(effects) if effects.is_empty() => "no effect".to_owned(),
         Credit::Effects(effects) => {
             row.effects.clone_from(effects);
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
             let remark = match &action.hindsight {
-                Some(Hindsight::Resized(later)) if later.figure == Figure::Outage => {
-                    " (as the later actions would have)".to_owned()
-                }
-                Some(Hindsight::Resized(later)) if later.figure != effects[0].figure => {
-                    let seconds = bounded(later, later.size().round() as u64);
-                    format!(" ({seconds} s sooner than the later actions alone)")
-                }
                 Some(Hindsight::Resized(later)) => match later.size().round() as u64 {
                     0 => " (none given the later actions)".to_owned(),
                     size => format!(" ({} given the later actions)", figure(later, size)),

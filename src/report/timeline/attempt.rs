@@ -74,8 +74,8 @@ impl Attempt<'_> {
         rows.map(masked).collect()
     }
 
-    /// The scenario's commands and rises of load. A routine command has a row only if it has ended
-    /// a fault, or harmed a client.
+    /// The scenario's commands and rises of load. A routine command has a row only if it has a note,
+    /// has ended a fault, or has harmed a client.
     fn faults(&self) -> Vec<Row> {
         let Findings {
             faults, problems, ..
@@ -98,6 +98,7 @@ impl Attempt<'_> {
                 !is_first && fault.is_some_and(|it| it.steps() == command.operation.commands);
             let mut harmful = problems.iter().flat_map(|it| &it.faults);
             let is_needed = !entry.is_routine
+                || entry.note.is_some()
                 || fault.is_some_and(|own| !is_first || harmful.any(|it| it == own));
             if is_repeated || !is_needed {
                 continue;
@@ -113,7 +114,7 @@ impl Attempt<'_> {
             if times > 1 {
                 row.text += ", repeatedly";
             }
-            row.verdict = entry.is_routine.then(|| "routine".to_owned());
+            row.verdict = (entry.is_routine && entry.note.is_none()).then(|| "routine".to_owned());
             rows.push(row);
         }
 
@@ -151,8 +152,18 @@ impl Attempt<'_> {
         };
         let problems = self.findings.problems.iter().filter(is_known);
         let problems = problems.take(PROBLEMS_MAX).enumerate();
-        let rows =
-            problems.flat_map(|(rank, it)| Story::of(it, self.findings, self.run).rows(rank == 0));
+        // A chain tells its latest state, which an action may have ended.
+        let response = &self.findings.response;
+        let acted = response.actions.first().map_or(SimTime::NEVER, Action::at);
+        let rows = problems.flat_map(|(rank, problem)| {
+            let is_of_action = problem
+                .faults
+                .iter()
+                .any(|it| response.has(&it.commands[0]));
+            let mut rows = Story::of(problem, self.findings, self.run).rows(rank == 0);
+            rows.retain(|it| is_of_action || it.at < acted);
+            rows
+        });
         let steps = rows.filter(|it| it.kind == Kind::Step && !it.is_command && !it.is_detail);
         distinct(steps.collect())
     }
@@ -225,10 +236,7 @@ impl Attempt<'_> {
                         row.verdict = Some(format!("counted with {time}"));
                     }
                     None => {
-                        actions::credit(&mut row, action, self.run.clock());
-                        if action.credit == Credit::Effects(Vec::new()) {
-                            row.verdict = Some("no effect on clients".to_owned());
-                        }
+                        actions::credit_in_attempt(&mut row, action, self.run.clock());
                         credited.push((action, rows.len()));
                     }
                 }
@@ -262,7 +270,7 @@ impl Attempt<'_> {
         };
         let told = |text: &str| Row::new(at, Kind::Step, text);
         Some(match entry.kind {
-            log::Kind::Viewed => return None,
+            log::Kind::Viewed | log::Kind::Acknowledged => return None,
             log::Kind::Change if self.is_pending(entry) => typed(Kind::Action, Some("unfinished")),
             log::Kind::Change if entry.meanings.is_empty() => {
                 typed(Kind::Step, Some("nothing to do"))
@@ -270,7 +278,6 @@ impl Attempt<'_> {
             log::Kind::Change => typed(Kind::Action, None),
             log::Kind::Refused(_) => typed(Kind::Step, Some("refused")),
             log::Kind::Read => typed(Kind::Step, None).detail_if(!entry.has_verb(Verb::Diagnose)),
-            log::Kind::Acknowledged => told(&format!("you acknowledge {}", entry.line)),
             log::Kind::Hint(_) => told("you read a hint"),
             log::Kind::GaveUp => told("you end the rehearsal"),
         })

@@ -337,7 +337,14 @@ impl Game {
             .commands()
             .any(|(_, it)| matches!(it, Command::Broker(_, BrokerFault::DiskRate(_))));
         let at = earlier(page, SimSpan::from_millis(if drains { 1 } else { 1_000 }));
-        extend(root, "timeline", commands.iter().map(|it| routine(at, it)));
+        let noted = |command: &String| {
+            let mut entry = routine(at, command);
+            if let Value::Table(table) = &mut entry {
+                table.insert("note".to_owned(), "someone's fix".into());
+            }
+            entry
+        };
+        extend(root, "timeline", commands.iter().map(noted));
         // Without a written reply, each team answers from the state of the cluster.
         root.insert("escalation".to_owned(), Value::Array(Vec::new()));
         let lines = self.usual_lines(|_| SimSpan::ZERO).into_iter().enumerate();

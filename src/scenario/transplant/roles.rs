@@ -7,7 +7,7 @@ use toml::{Table, Value};
 
 use crate::command::mentions::{Mention, NameKind};
 use crate::scenario::Scenario;
-use crate::sim::config::{Config, LoadConfig, ProducerConfig, Rate};
+use crate::sim::config::{Config, LoadConfig, ProducerConfig};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimTime;
 use crate::text::strings::escaped;
@@ -83,10 +83,10 @@ impl Roles {
             omitted: texts(&portable, "without"),
             other_clients: Vec::new(),
             merged: Vec::new(),
-            producer_rate: producer.loads.iter().map(first_rate).sum(),
+            producer_rate: producer.loads.iter().map(LoadConfig::first_rate).sum(),
             topic_rate: loads
                 .filter(|it| it.topic.index() == topic)
-                .map(first_rate)
+                .map(LoadConfig::first_rate)
                 .sum(),
         };
         roles.other_clients = roles.clients_without_role()?;
@@ -198,13 +198,4 @@ fn group(incident: &Scenario, document: &Table, needs: &[Need]) -> Result<Option
             || column(document, "victory", "metric").any(|it| it.starts_with(&prefix))
     };
     Ok(names.find(|it| is_needed(it) && !without.contains(it)))
-}
-
-pub(crate) fn first_rate(load: &LoadConfig) -> f64 {
-    match &load.rate {
-        Rate::Steps(steps) => steps
-            .first()
-            .map_or(0.0, |it| it.micro_records_per_second as f64 / 1e6),
-        Rate::Max => 0.0,
-    }
 }

@@ -138,8 +138,9 @@ impl Console {
                 && has_room
                 && block.kind == Kind::Output
                 && output::has_headings(&block.text);
-            let mut own = block.rows.iter().filter(|_| is_pinned);
-            let headings = own.find(|it| std::ptr::eq(*it, row) || !it.is_empty());
+            let tables = block.rows.split(String::is_empty).filter(|_| is_pinned);
+            let mut own = tables.filter(|it| it.as_ptr_range().contains(&std::ptr::from_ref(row)));
+            let headings = own.next().and_then(<[_]>::first);
             (block.kind, headings.unwrap_or(row).as_str())
         })
     }

@@ -234,14 +234,12 @@ fn json_keeps_the_released_observed_value_beside_its_description() {
 }
 
 #[test]
-fn a_debrief_compares_metrics_outside_its_table_and_gives_units() {
+fn a_debrief_compares_unsent_records_and_gives_units() {
     let sandbox = Sandbox::of("incidents");
     sandbox.write("idle.txt", "");
     // Nothing fails in this incident: without a repair, `shop` only stays blocked for longer.
     let debrief = sandbox.run("rehearse dark-brokers --script idle.txt --mode operator", 1);
-    debrief
-        .has("From reference solution to this attempt: unsent ")
-        .has("it rose by 0 records)");
+    debrief.has("|Never sent|").has("it rose by 0 records)");
 }
 
 mod slow {

@@ -123,9 +123,19 @@ fn the_actions_of_the_timeline_are_left_out_and_compared_with() {
 }
 
 #[test]
-fn stopping_a_client_does_not_make_it_healthy() {
-    let sandbox = sandbox_with(&["30s broker kill 2,3"]);
-    played(&sandbox, "kubectl scale deploy/shop --replicas=0", "", 1);
+fn a_client_that_has_little_to_do_is_not_healthy() {
+    let outage = "30s broker kill 2,3";
+    for (fault, shortcut) in [
+        (outage, "kubectl scale deploy/shop --replicas=0"),
+        // The records are acknowledged, but nobody can read them.
+        (outage, "deploy shop acks=1 enable.idempotence=false"),
+        (
+            "30s deploy shop max.request.size=1000",
+            "deploy shop rate=0.01",
+        ),
+    ] {
+        played(&sandbox_with(&[fault]), shortcut, "", 1);
+    }
 }
 
 #[test]
@@ -147,6 +157,13 @@ fn a_rise_of_the_load_is_a_cause() {
     let debrief = played(&sandbox, "kubectl scale deploy/mail --replicas=6", "", 0);
     assert_eq!(debrief["times"]["begins"], 40.0);
     assert_eq!(debrief["timeline"][0]["text"], "the load of `shop` rises");
+
+    // Its team is concerned, and may throttle it to its usual rate.
+    let script = "escalate application shop\nat page+6s deploy shop rate=20";
+    assert_eq!(
+        played(&sandbox, script, "", 0)["mistakes"],
+        Value::Array(Vec::new())
+    );
 }
 
 #[test]

@@ -53,7 +53,7 @@ fn check_solutions(tier: Tier) {
 
         let mut actions = rows(&json).iter().filter(|it| it["kind"] == "action");
         let first = actions.next().expect("an action");
-        assert_eq!(first["verdict"], "no effect on clients", "{text}");
+        assert_eq!(first["verdict"], "no effect on records or goals", "{text}");
         assert!(actions.any(has_met_goals), "{text}");
         assert!(rows(&json).iter().any(|it| it["kind"] == "cause"), "{text}");
 
@@ -99,6 +99,31 @@ fn a_restart_that_does_not_help_gets_no_credit() {
     let debrief = two_down(TWO_DOWN, script, 0);
     assert!(!has_met_goals(row(&debrief, "rollout restart")));
     assert!(has_met_goals(row(&debrief, "broker start")));
+}
+
+#[test]
+fn of_two_actions_that_only_work_together_the_later_meets_the_goals() {
+    let scenario = TWO_DOWN.replace("replicas = 2", "replicas = 3");
+    let debrief = two_down(
+        &scenario,
+        "at page broker start 2\nat page+30s broker start 3",
+        0,
+    );
+    let first = row(&debrief, "start 2")["verdict"].to_string();
+    assert!(first.contains("needed for the goals"), "{first}");
+    assert!(has_met_goals(row(&debrief, "start 3")));
+}
+
+#[test]
+fn a_later_action_that_breaks_a_goal_does_not_share_the_credit() {
+    let script = "at page broker start 2,3\nat page+30s kubectl scale deploy/shop --replicas=0";
+    let debrief = two_down(TWO_DOWN, script, 1);
+    let [fix, stop] = ["broker start", "scale"].map(|it| row(&debrief, it)["verdict"].to_string());
+    assert!(
+        fix.contains("met the goals") && !fix.contains("would have"),
+        "{fix}"
+    );
+    assert!(stop.contains("broke a goal"), "{stop}");
 }
 
 #[test]

@@ -267,7 +267,10 @@ fn a_pause_is_free_if_records_are_skipped_without_it() {
         START_SHOP,
     ];
     let needless = runbook("", &paused, "--strict", 1);
-    assert!(reason(&needless).contains("never sent"), "{needless:#}");
+    assert!(
+        reason(&needless).contains("kept from sending"),
+        "{needless:#}"
+    );
 
     // Without the pause, a producer that refreshes every second finds the partitions first.
     let eager = "--strict --set producer.shop.config.metadata.max.age.ms=1000";

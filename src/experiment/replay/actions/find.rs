@@ -100,6 +100,8 @@ pub(super) fn actions(
                 commands: vec![it],
                 credit,
                 hindsight: None,
+                goals: None,
+                shed: 0,
             }),
         }
     }

@@ -92,6 +92,66 @@ fn the_console_prints_help_inline_and_shows_an_escalation_reply_once() {
 }
 
 #[test]
+fn the_headings_of_a_table_stay_above_its_rows() {
+    let shown = |text: &str| {
+        let mut console = Console::default();
+        console.push(Kind::Output, text.to_owned());
+        console.measure(Size::new(40, 3));
+        let rows: Vec<_> = console.visible().map(|it| it.1).collect();
+        rows.join("|")
+    };
+    assert_eq!(
+        shown("\nA  B  C\n1  1  1\n2  2  2\n3  3  3"),
+        "A  B  C|2  2  2|3  3  3"
+    );
+    assert_eq!(
+        shown("A  B  C\n\nD  E  F\n1  1  1\n2  2  2\n3  3  3"),
+        "D  E  F|2  2  2|3  3  3"
+    );
+    assert_eq!(shown("one line\ntwo\nthree\nfour"), "two|three|four");
+}
+
+#[test]
+fn what_has_paged_has_a_lane_and_partitions_that_refuse_writes_come_first() {
+    let text = "
+        cluster.brokers = 4
+        topic = [
+            { name = 'busy', partitions = 8, replication-factor = 3 },
+            { name = 'pay', partitions = 1, replicas = [[1, 4]], config.min.insync.replicas = 2 },
+        ]
+        producer = [{ name = 'shop', load = [{ topic = 'busy', rate = 50 }] }]
+        consumer = [{ group = 'mail', topic = 'busy', rate = 10 }]
+        timeline = [{ at = '5s', do = 'broker stop 4' }]
+        alert = [{ name = 'Behind', expr = 'max by (consumergroup) (kafka_consumergroup_lag > 200)' }]
+        victory = [{ healthy = 'mail' }]
+        scenario.duration = '5m'";
+    let mut run = on_call_in(Source::Text {
+        name: "night".to_owned(),
+        text: text.to_owned(),
+    });
+    let screen = press(&mut run, "\x1b");
+    let query = run
+        .session
+        .command("query max(kafka_consumergroup_lag)")
+        .unwrap();
+    let lag = query
+        .split_whitespace()
+        .find(|it| it.parse::<u64>().is_ok())
+        .unwrap();
+    assert!(
+        screen.contains(&format!("{lag} for mail")),
+        "{query}{screen}"
+    );
+    let partition = screen
+        .lines()
+        .find(|it| it.contains("pay-0") || it.contains("busy-"));
+    assert!(
+        partition.is_some_and(|it| it.contains("pay-0") && it.contains("✗1/2")),
+        "{screen}"
+    );
+}
+
+#[test]
 fn a_last_column_of_prose_wraps_beside_or_below_its_row() {
     let table = "AGE   TYPE   MESSAGE\n5s    Info   one two three four five six seven eight";
     // The message starts in column 11, and has 39 cells.

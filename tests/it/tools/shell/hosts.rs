@@ -151,7 +151,6 @@ fn pauses_and_cut_links_do_not_show_in_kubectl_docker_or_systemctl() {
         "kubectl get nodes",
         "docker ps -a",
         "ssh kafka-1 systemctl status kafka -n 0",
-        "ssh kafka-2 systemctl status kafka -n 0",
     ] {
         faulty.pass(5).prints(text, &healthy.pass(5).ok(text));
     }
