@@ -175,6 +175,8 @@ pub(crate) struct GoalState {
 pub struct Rehearsal {
     playbook: Arc<Playbook>,
     config: Arc<Config>,
+    /// The configuration at time zero. A deploy changes the loads of the other.
+    written: Arc<Config>,
     alerts: Vec<(Watch, AlertState)>,
     pages: Vec<Page>,
     steps: Vec<Progress>,
@@ -233,6 +235,7 @@ impl Rehearsal {
         Self {
             playbook: Arc::clone(playbook),
             config: Arc::clone(config),
+            written: Arc::clone(config),
             alerts,
             pages: Vec::new(),
             steps,
@@ -351,6 +354,7 @@ impl Rehearsal {
         let losses = Losses {
             harms: &harms,
             pauses: &self.pauses,
+            written: &self.written,
             may_skip: self
                 .config
                 .group_indices()

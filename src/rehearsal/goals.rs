@@ -48,6 +48,7 @@ pub(super) struct Losses<'a> {
     /// By group: whether the incident allows it to skip records.
     pub(super) may_skip: Vec<bool>,
     pub(super) pauses: &'a Pauses,
+    pub(super) written: &'a Config,
 }
 
 type Backlogs = Vec<SortedMap<TopicPartition, Backlog>>;
@@ -96,9 +97,7 @@ impl Exemptions {
         }
         for goal in goals {
             if let Predicate::Healthy(clients) = goal.predicate()
-                && clients
-                    .iter()
-                    .any(|&it| is_starved(it, losses.pauses, insight, simulation.config()))
+                && clients.iter().any(|&it| is_starved(it, losses, insight))
             {
                 goal.lapse(sample.now);
             }
@@ -168,15 +167,10 @@ impl Exemptions {
 
 /// Whether the operator holds a producer below half of its first rate, or a group has records that
 /// it may not read for lack of replicas.
-fn is_starved(
-    client: warning::Subject,
-    pauses: &Pauses,
-    insight: &Insight,
-    config: &Config,
-) -> bool {
+fn is_starved(client: warning::Subject, losses: &Losses<'_>, insight: &Insight) -> bool {
     match client {
-        warning::Subject::Producer(producer) if pauses.holds_back(producer) => {
-            let loads = config.producers[producer.index()].loads.iter();
+        warning::Subject::Producer(producer) if losses.pauses.holds_back(producer) => {
+            let loads = losses.written.producers[producer.index()].loads.iter();
             let usual: f64 = loads.map(LoadConfig::first_rate).sum();
             2.0 * insight.producers()[producer.index()].rate_asked < usual
         }

@@ -40,9 +40,9 @@ impl ResultNote {
         format!("{PREFIX}{self}")
     }
 
-    /// Whether a replay has this verdict and, unless the attempt was unscored, this score.
+    /// Whether a replay has this verdict and, unless the attempt was unscored, at least this score.
     pub(crate) fn is_met_by(&self, replay: &Self) -> bool {
-        self.verdict == replay.verdict && (self.score.is_none() || self.score == replay.score)
+        self.verdict == replay.verdict && self.score <= replay.score
     }
 }
 

@@ -278,11 +278,13 @@ fn check_games(folder: &str, file: &str, count: usize, tier: Tier) {
         // That script leaves a broker hanging and tells nobody, which now costs 15 points.
         let penalty = if incident == "rejected-writes" { 15 } else { 0 };
         assert_eq!(debrief["verdict"], released["verdict"], "{game}");
-        assert_eq!(
-            debrief["score"],
-            released["score"].as_u64().expect("a score") - penalty,
-            "{game}"
-        );
+        // The 20 points for the time up to the deadline no longer include that of the confirmation.
+        let time = |key: &str| debrief["times"][key].as_f64().expect("a time");
+        let share = (time("decided") - time("mitigate")) / (time("deadline") - time("page"));
+        let least = released["score"].as_u64().expect("a score") - penalty;
+        let scores = least..=least + (20.0 * share).ceil() as u64;
+        let score = debrief["score"].as_u64().expect("a score");
+        assert!(scores.contains(&score), "{game}: {score} for {scores:?}");
     }
 }
 

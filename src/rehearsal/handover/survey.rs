@@ -386,7 +386,8 @@ impl<'a> Survey<'a> {
         let is_unsolved = playbook.solution.lines.is_empty() && !playbook.is_maintenance();
         let period = playbook.begins..=self.state.at;
         let rises = self
-            .config()
+            .rehearsal
+            .written
             .rises()
             .filter(move |it| is_unsolved && period.contains(&it.0));
         rises.map(|it| Peer::Producer(it.1))

@@ -136,7 +136,7 @@ impl Attempt<'_> {
 
     /// The incident's first rise of a load.
     fn rise(&self) -> Option<(SimTime, ProducerIndex)> {
-        let rises = self.run.simulation().config().rises();
+        let rises = self.run.scenario().config.rises();
         rises
             .filter(|it| self.rehearsal.playbook().begins <= it.0)
             .min()

@@ -267,7 +267,7 @@ fn a_runbook_that_passes_still_names_its_costs_and_untested_settings() {
     for (lines, remark) in [
         (
             "kubectl scale deploy/shop --replicas=0\nsleep 90\nkubectl scale deploy/shop --replicas=1",
-            "never sent",
+            "kept from sending",
         ),
         (
             "kafka-configs.sh --alter --broker-defaults --add-config log.cleaner.threads=2",

@@ -106,7 +106,7 @@ fn of_two_actions_that_only_work_together_the_later_meets_the_goals() {
     let scenario = TWO_DOWN.replace("replicas = 2", "replicas = 3");
     let debrief = two_down(
         &scenario,
-        "at page broker start 2\nat page+30s broker start 3",
+        "at page broker start 2\nat page+90s broker start 3",
         0,
     );
     let first = row(&debrief, "start 2")["verdict"].to_string();
