@@ -146,8 +146,15 @@ fn phrase(effect: &Effect, all: &[Effect]) -> String {
         (Figure::LackingReplicas, true) => format!("restored {}", count(size, "replica")),
         (Figure::LackingReplicas, false) => format!("left {} out of sync", count(size, "replica")),
         (Figure::Problem(symptom), _) => {
+            let shown = |it| {
+                if effect.is_coarse {
+                    number::rough(it)
+                } else {
+                    it
+                }
+            };
             let [before, after] =
-                [effect.before, effect.after].map(|it| harms::value(symptom, it as u64));
+                [effect.before, effect.after].map(|it| harms::value(symptom, shown(it as u64)));
             let about = if effect.is_coarse { number::ABOUT } else { "" };
             format!(
                 "{}: {about}{after} instead of {before}",

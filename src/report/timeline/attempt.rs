@@ -156,10 +156,13 @@ impl Attempt<'_> {
         let response = &self.findings.response;
         let acted = response.actions.first().map_or(SimTime::NEVER, Action::at);
         let rows = problems.flat_map(|(rank, problem)| {
-            let is_of_action = problem
-                .faults
-                .iter()
-                .any(|it| response.has(&it.commands[0]));
+            let root = problem.explained.cause.command();
+            let mut given = response.actions.iter().flat_map(|it| &it.commands);
+            let is_of_action = given.any(|it| {
+                root.is_some_and(|(at, step)| {
+                    it.command.at == at && it.command.operation.commands.contains(step)
+                })
+            });
             let mut rows = Story::of(problem, self.findings, self.run).rows(rank == 0);
             rows.retain(|it| is_of_action || it.at < acted);
             rows

@@ -1,5 +1,6 @@
 //! Tests that a debrief is short, agrees with itself, and credits the action that was decisive.
 
+use kdrill::app::placement::begin;
 use kdrill::rehearsal::{Mode, script};
 use kdrill::session::{Memory, Session};
 use serde_json::Value;
@@ -155,6 +156,49 @@ fn a_recovery_counts_from_the_fix_and_not_from_its_confirmation() {
         "{debrief:#}"
     );
     assert!(179.0 < time("decided") - time("mitigate"), "{debrief:#}");
+}
+
+#[test]
+fn a_throttle_that_is_the_fault_has_one_row_in_the_handover() {
+    let throttle = "topic config orders follower.replication.throttled.replicas=*";
+    let faults = format!("kill 2,3' }}, {{ at = '30s', do = '{throttle}' }}");
+    let debrief = two_down(
+        &TWO_DOWN.replace("kill 2,3' }", &faults),
+        "at page broker start 2,3",
+        0,
+    );
+    let rows = debrief["handover"].as_array().expect("a list").iter();
+    let own = rows.filter(|it| it["differences"].to_string().contains("throttled"));
+    assert_eq!(own.count(), 1, "{:#}", debrief["handover"]);
+}
+
+#[test]
+fn a_group_that_keeps_up_has_no_problem_with_a_dropped_connection() {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "acts.txt",
+        "at page+1s deploy wallet connections.max.idle.ms=30000",
+    );
+    let game = "late-alarms --variant 8256 --twist innocent-release";
+    let line = format!("rehearse {game} --mode operator --script acts.txt --format json");
+    let debrief = sandbox.run(&line, 0).json();
+    assert_ne!(
+        debrief["summary"]["consumers"]["mark"], "problem",
+        "{debrief:#}"
+    );
+}
+
+#[test]
+fn the_operator_is_told_that_a_recovery_is_being_confirmed() {
+    let mut session = begin(&open("late-alarms", None), None).expect("a page");
+    session
+        .command("deploy monitor connections.max.idle.ms=20000")
+        .expect("a deploy");
+    let reply = session.command("wait 2m").expect("a wait");
+    assert!(
+        reply.ends_with("the recovery is being confirmed."),
+        "{reply}"
+    );
 }
 
 #[test]
