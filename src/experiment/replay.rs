@@ -340,6 +340,7 @@ impl<'a> Replayer<'a> {
         for &fault in &variation.omitted {
             spec.omitted.extend_from_slice(&self.faults[fault].commands);
         }
+        spec.attempt.log.give_back(&spec.omitted);
         Ok((spec, is_coarse))
     }
 

@@ -130,6 +130,9 @@ pub(crate) struct Rendered {
     pub(crate) json: serde_json::Value,
     #[serde(skip)]
     pub(crate) text: String,
+    /// For a file.
+    #[serde(skip)]
+    pub(crate) wide_text: String,
     /// For an opening of one screen.
     #[serde(skip)]
     pub(crate) brief_text: String,
@@ -238,7 +241,7 @@ impl Debrief {
 
     /// Renders the debrief as Markdown.
     pub fn markdown(&self) -> String {
-        page::Page::of(self).markdown()
+        page::Page::whole(self, |it| &it.wide_text).markdown()
     }
 }
 

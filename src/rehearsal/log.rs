@@ -268,11 +268,28 @@ impl CommandLog {
     /// Drops all but the first entries, with what they have scheduled.
     pub(crate) fn keep_first(&mut self, count: usize) {
         if count < self.entries.len() {
-            self.schedule.clear();
-            let entries = std::mem::take(&mut self.entries);
-            for entry in entries.into_iter().take(count) {
-                self.insert(entry);
+            self.entries.truncate(count);
+            self.reschedule();
+        }
+    }
+
+    /// Lets the teams make the repairs that these `omitted` commands had taken over.
+    pub(crate) fn give_back(&mut self, omitted: &[Scheduled]) {
+        let mut has_changed = false;
+        for entry in &mut self.entries {
+            if entry.scheduled.iter().all(|it| omitted.contains(it)) {
+                has_changed |= !std::mem::take(&mut entry.takes_over).is_empty();
             }
+        }
+        if has_changed {
+            self.reschedule();
+        }
+    }
+
+    fn reschedule(&mut self) {
+        self.schedule.clear();
+        for entry in std::mem::take(&mut self.entries) {
+            self.insert(entry);
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::session::Session;
 
 /// What the dashboard's sheet has in a terminal of 80 columns.
 const COLUMNS: usize = 74;
+const FILE_COLUMNS: usize = 110;
 
 impl Session {
     /// The whole debrief, beside the runs without a response and with the reference.
@@ -28,8 +29,8 @@ impl Session {
         let summary = self.run_summary();
         let timeline = Timeline::of_attempt(self, &findings);
         let table = SummaryTable::of(self, &summary).marked_by(&timeline);
-        let text = |timeline: &Timeline| {
-            let lines = timeline.lines(COLUMNS, false).into_iter();
+        let text = |timeline: &Timeline, columns| {
+            let lines = timeline.lines(columns, false).into_iter();
             lines.map(|(_, line)| line + "\n").collect()
         };
         debrief.comparison = vec![Outcome::of(
@@ -41,12 +42,14 @@ impl Session {
         debrief.summary = Some(Rendered {
             json: table.json(),
             text: table.debrief_text(COLUMNS),
+            wide_text: table.debrief_text(FILE_COLUMNS),
             brief_text: table.brief_text(Style::default()),
         });
         debrief.timeline = Some(Rendered {
             json: serde_json::to_value(&timeline).unwrap_or_default(),
-            text: text(&timeline),
-            brief_text: text(&timeline.commands()),
+            text: text(&timeline, COLUMNS),
+            wide_text: text(&timeline, FILE_COLUMNS),
+            brief_text: text(&timeline.commands(), COLUMNS),
         });
         Some(debrief)
     }

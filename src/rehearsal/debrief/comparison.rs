@@ -25,9 +25,9 @@ pub(crate) struct Outcome {
     /// By group.
     #[serde(skip)]
     pub(super) peak_lags: Vec<u64>,
-    /// The group that its summary shows.
+    /// The group that its summary shows, with its name.
     #[serde(skip)]
-    pub(super) group: Option<GroupIndex>,
+    pub(super) group: Option<(GroupIndex, String)>,
 }
 
 impl Outcome {
@@ -58,7 +58,9 @@ impl Outcome {
             duplicated: summary.count(Measure::Duplicated),
             delayed: summary.count(Measure::Late),
             peak_lags: config.group_indices().map(peak_lag).collect(),
-            group: summary.worst_group,
+            group: summary
+                .worst_group
+                .map(|it| (it, config.groups[it.index()].name.clone())),
         }
     }
 }

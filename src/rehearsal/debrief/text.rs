@@ -27,13 +27,17 @@ const COUNTS: [Column; 6] = [
 ];
 
 impl Page {
-    /// The whole debrief.
+    /// The whole debrief, for a terminal.
     pub(crate) fn of(debrief: &Debrief) -> Self {
+        Self::whole(debrief, |it| &it.text)
+    }
+
+    pub(super) fn whole(debrief: &Debrief, form: fn(&Rendered) -> &String) -> Self {
         let mut page = Self::result(debrief);
         page.cause(debrief, |it| it);
         page.changes(debrief);
-        page.rendered("Summary", debrief.summary.as_ref(), |it| &it.text);
-        page.rendered("Timeline", debrief.timeline.as_ref(), |it| &it.text);
+        page.rendered("Summary", debrief.summary.as_ref(), form);
+        page.rendered("Timeline", debrief.timeline.as_ref(), form);
         page.comparison(debrief);
         page.handover(&debrief.handover);
         page.replay(debrief);
@@ -121,16 +125,22 @@ impl Page {
         let mut counts = COUNTS.to_vec();
         counts.retain(|(_, value)| runs.iter().any(|it| value(it) > 0));
         // Every group has some lag, so it tells something only if a response has cut it.
-        let lag = |run: &Outcome| run.peak_lags.get(runs[0].group?.index()).copied();
+        let lag = |run: &Outcome| {
+            run.peak_lags
+                .get(runs[0].group.as_ref()?.0.index())
+                .copied()
+        };
         let has_lag = runs
             .iter()
             .any(|it| lag(it).map(|it| 2 * it) < lag(&runs[1]));
+        let group = runs[0].group.as_ref().filter(|_| has_lag);
 
         let header = ["", "Result", "Score", "Recovery"].into_iter();
         let header = header
             .chain(counts.iter().map(|it| it.0))
-            .chain(has_lag.then_some("Peak lag"));
-        let mut rows = vec![header.map(str::to_owned).collect()];
+            .map(str::to_owned);
+        let lag_header = group.map(|it| format!("Peak lag of {}", it.1));
+        let mut rows = vec![header.chain(lag_header).collect()];
         for (index, run) in runs.iter().enumerate() {
             let score = (index > 0 || debrief.is_scored).then(|| run.score.to_string());
             let recovery = run.recovery.map(|it| format!("{it:.0} s"));
@@ -146,7 +156,10 @@ impl Page {
         }
         self.heading("Comparison");
         self.table(&rows);
-        self.paragraph("Recovery counts from the page. Each run ends with its own result.");
+        self.paragraph(
+            "Recovery counts from the page. Each run ends with its own result, and each effect in \
+             the timeline with yours.",
+        );
         debrief
             .focus
             .iter()
@@ -157,7 +170,7 @@ impl Page {
         ] {
             let lines: Vec<_> = lines.iter().map(|it| code(it)).collect();
             if !lines.is_empty() {
-                self.push(Role::Text, format!("{label}: {}.", lines.join("; ")));
+                self.push(Role::Text, format!("{label}: {}.", lines.join(", then ")));
             }
         }
     }

@@ -56,7 +56,7 @@ pub(super) fn credit_in_attempt(row: &mut Row, action: &Action, clock: Clock) {
         GoalCredit::Shared(_, Some(sooner)) => {
             format!("{} than the later actions would have", phrase(&sooner, &[]))
         }
-        GoalCredit::Needed => "needed for the goals".to_owned(),
+        GoalCredit::Needed => "helped to meet the goals".to_owned(),
     });
     let is_counted = action.shed > 0 && row.effects.iter().any(|it| it.figure == Figure::Missed);
     let shed =
@@ -66,7 +66,7 @@ pub(super) fn credit_in_attempt(row: &mut Row, action: &Action, clock: Clock) {
     row.effects
         .splice(..0, action.goals.and_then(GoalCredit::effect));
     row.verdict = Some(match parts.join(", ") {
-        none if none.is_empty() => "no effect on records or goals".to_owned(),
+        none if none.is_empty() => "no notable effect".to_owned(),
         text => text,
     });
 }
@@ -80,7 +80,7 @@ fn credit(row: &mut Row, action: &Action, clock: Clock) {
             let mut phrases: Vec<_> = effects.iter().map(|it| phrase(it, effects)).collect();
             let remark = match &action.hindsight {
                 Some(Hindsight::Resized(later)) => match later.size().round() as u64 {
-                    0 => " (none given the later actions)".to_owned(),
+                    0 => " (little or none given the later actions)".to_owned(),
                     size => format!(" ({} given the later actions)", figure(later, size)),
                 },
                 Some(Hindsight::Overturned(own)) => {

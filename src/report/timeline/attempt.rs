@@ -22,7 +22,7 @@ use crate::text::strings::{abridged, append, one_line};
 
 /// The most rows for the commands of the scenario, and for pages. The last counts the others.
 const FAULTS_MAX: usize = 5;
-const PAGES_MAX: usize = 4;
+const PAGES_MAX: usize = 3;
 /// The most problems whose mechanisms are told.
 const PROBLEMS_MAX: usize = 2;
 
@@ -74,8 +74,8 @@ impl Attempt<'_> {
         rows.map(masked).collect()
     }
 
-    /// The scenario's commands and rises of load. A routine command has a row only if it has a note,
-    /// has ended a fault, or has harmed a client.
+    /// The scenario's commands and rises of load. A routine command has a row only if it has a
+    /// note, has ended a fault, or has harmed a client.
     fn faults(&self) -> Vec<Row> {
         let Findings {
             faults, problems, ..
@@ -129,6 +129,7 @@ impl Attempt<'_> {
             let is_alone = rows.iter().all(|it| it.kind != Kind::Cause || page < it.at);
             Row::new(at, if is_alone { Kind::Cause } else { Kind::Step }, &text)
         });
+        rows.dedup_by(|next, first| (next.at, &next.text) == (first.at, &first.text));
         let mut rows = folded(rows, FAULTS_MAX, "more command");
         rows.extend(rise);
         rows

@@ -50,11 +50,15 @@ pub(crate) fn briefing(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
             0 => "escalate TEAM",
             _ => "escalate TEAM SUBJECT",
         };
+        let diagnose = match scene.session.playbook().diagnoses[..] {
+            [] => "",
+            _ => " Name the cause with diagnose.",
+        };
         push_text(&format!(
             "You have been paged. Press '{prompt}' for Kafka's tools, kubectl, systemctl, logs, \
              query, deploy and wait. `{escalate}` asks another team. Restarts and deploys take \
-             time, and needless changes cost points. Name the cause with diagnose. '{help}' lists \
-             all commands and '{hint}' shows a hint. Rewinding makes the rehearsal unscored."
+             time, and needless changes cost points.{diagnose} '{help}' lists all commands \
+             and '{hint}' shows a hint. Rewinding makes the rehearsal unscored."
         ));
     } else {
         push_text(&format!(

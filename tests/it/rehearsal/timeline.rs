@@ -54,7 +54,7 @@ fn check_solutions(tier: Tier) {
 
         let mut actions = rows(&json).iter().filter(|it| it["kind"] == "action");
         let first = actions.next().expect("an action");
-        assert_eq!(first["verdict"], "no effect on records or goals", "{text}");
+        assert_eq!(first["verdict"], "no notable effect", "{text}");
         assert!(actions.any(has_met_goals), "{text}");
         assert!(rows(&json).iter().any(|it| it["kind"] == "cause"), "{text}");
 
@@ -111,7 +111,7 @@ fn of_two_actions_that_only_work_together_the_later_meets_the_goals() {
         0,
     );
     let first = row(&debrief, "start 2")["verdict"].to_string();
-    assert!(first.contains("needed for the goals"), "{first}");
+    assert!(first.contains("helped to meet the goals"), "{first}");
     assert!(has_met_goals(row(&debrief, "start 3")));
 }
 
@@ -142,6 +142,23 @@ fn a_team_does_not_claim_the_repairs_of_the_operator() {
         row(&debrief, reply);
         assert!(!has_met_goals(row(&debrief, "escalate")));
     }
+}
+
+#[test]
+fn a_repair_that_a_team_was_about_to_make_only_comes_sooner() {
+    let script = "at page escalate platform\nat page+10s broker start 2,3\nat page+2m logs brokers";
+    let debrief = two_down(TWO_DOWN, script, 0);
+    // The team takes 60 s, and the operator's start 10 s and 20 s.
+    let effect = &row(&debrief, "broker start")["effects"][0];
+    let gain = effect["before"]
+        .as_f64()
+        .zip(effect["after"].as_f64())
+        .map(|it| it.0 - it.1);
+    assert_eq!(effect["figure"], "recovery", "{debrief:#}");
+    assert!(
+        gain.is_some_and(|it| (25.0..35.0).contains(&it)),
+        "{effect}"
+    );
 }
 
 #[test]

@@ -122,7 +122,7 @@ fn what_has_paged_has_a_lane_and_partitions_that_refuse_writes_come_first() {
         producer = [{ name = 'shop', load = [{ topic = 'busy', rate = 50 }] }]
         consumer = [{ group = 'mail', topic = 'busy', rate = 10 }]
         timeline = [{ at = '5s', do = 'broker stop 4' }]
-        alert = [{ name = 'Behind', expr = 'max by (consumergroup) (kafka_consumergroup_lag > 200)' }]
+        alert = [{ name = 'Lag', expr = 'max by (consumergroup) (kafka_consumergroup_lag > 200)' }]
         victory = [{ healthy = 'mail' }]
         scenario.duration = '5m'";
     let mut run = on_call_in(Source::Text {
