@@ -31,7 +31,8 @@ impl Drill {
     /// numbers its timeline anew.
     pub(crate) fn includes(set: &str) -> bool {
         let path = set.split('=').next().unwrap_or(set).trim();
-        path == "scenario.duration" || path.split('.').next() == Some("timeline")
+        let path = path.strip_prefix("scenario.").unwrap_or(path);
+        matches!(path.split('.').next(), Some("duration" | "timeline"))
     }
 
     /// Fails if `scenario` has no name by which to extend it. The error is ready to print.

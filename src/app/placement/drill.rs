@@ -18,6 +18,7 @@ use crate::scenario::drill::Drill;
 use crate::scenario::transplant::TIME_LIMIT;
 use crate::scenario::{self, Scenario};
 use crate::session::faults::given::Given;
+use crate::session::until::Stride;
 use crate::session::{Memory, Session};
 use crate::sim::config::{Config, DURATION_MAX, LoadConfig};
 use crate::sim::time::{SimSpan, SimTime};
@@ -36,6 +37,8 @@ struct Maker<'a> {
     scenario: &'a Scenario,
     setting: Setting<'a>,
     drill: Drill,
+    /// A scenario that has harmed nobody by then, as it is written, is no incident.
+    harmless_at: SimTime,
 }
 
 /// The error is a clause that says why the scenario makes no drill.
@@ -62,6 +65,7 @@ pub(super) fn arrange(scenario: &Scenario, setting: Setting<'_>) -> Result<Arran
         scenario,
         setting,
         drill,
+        harmless_at: (last + HOLD_MAX).max(SimTime::ZERO + config.duration),
     };
     let mut run = maker.until_page()?;
     let actions = Response::planned(&run.ended());
@@ -109,8 +113,7 @@ impl Maker<'_> {
             Ok(arranged) => return Ok(arranged),
             Err(idle) => idle,
         };
-        idle.run_to(PREPARING, self.drill.deadline)
-            .map_err(|it| it.to_string())?;
+        self.play(&mut idle, |_| false)?;
         self.fit_to_trouble(&idle, page)?;
         self.tested()?
             .map_err(|_idle| "its clients recover without a response".to_owned())
@@ -130,9 +133,24 @@ impl Maker<'_> {
         let mut run = Session::open(self.load()?.1, Memory::ForwardsOnly);
         run.set_mode(Mode::Operator);
         run.judge_as_written();
-        run.skip_to_page();
-        crate::os::interrupt::check().map_err(|it| it.to_string())?;
+        self.play(&mut run, |it| it.called_at().is_some())?;
         Ok(run)
+    }
+
+    /// Goes on until the deadline, unless the run `is_done` or has proved harmless.
+    fn play(&self, run: &mut Session, is_done: fn(&Session) -> bool) -> Result<(), String> {
+        let clients = scenario::clients(&self.scenario.config).into_iter();
+        let clients: Vec<_> = clients.flat_map(|it| it.1).collect();
+        let is_harmless = |run: &Session| {
+            self.drill.actions.is_empty()
+                && self.harmless_at <= run.now()
+                && clients
+                    .iter()
+                    .all(|&it| run.insight().trouble_of(it).is_empty())
+        };
+        let must_stop = |it: &Session| is_done(it) || is_harmless(it);
+        let played = run.advance_until(PREPARING, self.drill.deadline, Stride::Samples, &must_stop);
+        played.map_err(|it| it.to_string())
     }
 
     /// The drill, or else the run that has won it without a response. The original response and the

@@ -102,7 +102,7 @@ fn the_actions_of_the_timeline_are_left_out_and_compared_with() {
         let debrief = played(
             &sandbox_with(&timeline),
             sound,
-            "--set timeline.1.at=31s",
+            "--set timeline.1.at=31s --set duration=6m",
             0,
         );
         assert_eq!(
