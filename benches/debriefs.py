@@ -15,7 +15,7 @@ from pathlib import Path
 
 from waits import cpu_seconds
 
-GAMES = [f"--variant {number} --twist any" for number in range(1, 13)]
+GAMES = [f"--variant {number} --twist any" for number in range(1, 11)]
 ROUNDS = 3
 
 
