@@ -1,10 +1,7 @@
 //! Tests a rehearsal's attempt: replays say what each of the operator's actions did, which the
 //! handover and the score follow, and other runs show what else could have happened.
 
-use std::cell::LazyCell;
-
-use super::replay::findings::Findings;
-use crate::insight::measurement::accounts::simulated;
+use super::replay::attempt::{Purpose, TestedAttempt};
 use crate::rehearsal::debrief::Debrief;
 use crate::rehearsal::debrief::comparison::Outcome;
 use crate::rehearsal::handover::{Handover, Survey};
@@ -22,23 +19,8 @@ impl Session {
 
     /// Takes a few replays if there are changes that the rule cannot judge.
     pub(crate) fn handover(&self, survey: &Survey<'_>) -> Handover {
-        let is_doubtful = self.is_attempt() && survey.handover(&[]).doubtful().next().is_some();
-        let findings = is_doubtful.then(|| Findings::of_attempt(self));
-        self.handover_by(survey, &findings.unwrap_or_default())
-    }
-
-    /// The handover in which a command that the `findings` credit with a gain is not needless.
-    pub(crate) fn handover_by(&self, survey: &Survey<'_>, findings: &Findings) -> Handover {
-        let delivered = LazyCell::new(|| {
-            let records = self.accounts().sum(simulated(self.simulation()));
-            records.delivery().delivered
-        });
-        let entries = self.command_log().entries().iter().enumerate();
-        let helpful = entries.filter_map(|(index, entry)| {
-            let action = findings.response.action_of(entry)?;
-            action.helps(*delivered).then_some(index)
-        });
-        self.tested_handover(survey, &helpful.collect::<Vec<_>>())
+        let tested = TestedAttempt::of(self, survey, Purpose::Handover);
+        self.handover_with(survey, &tested.proofs)
     }
 
     /// The runs without a response and with the reference. They are played now, unless they were
@@ -51,14 +33,15 @@ impl Session {
         let Ok(start) = Self::trial(Clone::clone(self.scenario()), self.mode(), lines) else {
             return Vec::new();
         };
-        let reference = (!lines.is_empty()).then_some((self.reference_name(), lines));
-        let runs = [(IDLE, &[][..])].into_iter().chain(reference);
-        let outcomes = runs.filter_map(|(name, lines)| {
+        let play = |lines| {
             let mut other = start.clone();
-            other.play(lines).ok()?;
-            other.into_outcome(name, self.playbook().unavoidable)
+            other.play(lines).is_ok().then_some(other)
+        };
+        let trials = play(&[]).map(|idle| {
+            let reference = Some(lines).filter(|it| !it.is_empty()).and_then(play);
+            idle.into_trials(reference, self.playbook().unavoidable)
         });
-        outcomes.collect()
+        trials.map_or_else(Vec::new, |it| it.1)
     }
 
     fn reference_name(&self) -> &'static str {
@@ -82,11 +65,13 @@ impl Session {
     /// This run as a row of the debrief's comparison.
     pub(crate) fn into_outcome(mut self, name: &'static str, unavoidable: u64) -> Option<Outcome> {
         self.excuse(unavoidable);
-        Some(Outcome::of(
-            name,
-            &self.debrief()?,
-            &self.run_summary(),
-            self.simulation().config(),
-        ))
+        // No replay can change the score of a run that is not won.
+        let debrief = if self.is_won() {
+            self.debrief()
+        } else {
+            self.debrief_with(Handover::default())
+        };
+        let config = self.simulation().config();
+        Some(Outcome::of(name, &debrief?, &self.run_summary(), config))
     }
 }

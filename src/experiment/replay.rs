@@ -6,6 +6,7 @@
 //! - Which replays run, and how far, depends only on counts of events, never on time or cores.
 
 pub(crate) mod actions;
+pub(crate) mod attempt;
 pub(crate) mod bottleneck;
 mod budget;
 pub(crate) mod causes;
@@ -160,6 +161,27 @@ impl<'a> Replayer<'a> {
     fn original_for(&self, is_coarse: bool) -> Rc<ReplayOutcome> {
         let copy = self.copy.as_ref().filter(|_| is_coarse);
         Rc::clone(copy.map_or(&self.outcomes[0].1, |it| &it.outcome))
+    }
+
+    /// The run without these commands. It is the replay without some faults, if they have just
+    /// these.
+    fn without(&self, mut withheld: Vec<Scheduled>) -> Variation {
+        withheld.stable_sort_by_key(|it| it.at);
+        let commands_of = |fault: usize| &self.faults[fault].commands;
+        let is_withheld =
+            |&fault: &usize| commands_of(fault).iter().all(|it| withheld.contains(it));
+        let omitted: Vec<_> = (0..self.faults.len()).filter(is_withheld).collect();
+        let commands: usize = omitted.iter().map(|&it| commands_of(it).len()).sum();
+        if commands == withheld.len() {
+            return Variation {
+                omitted,
+                ..Variation::default()
+            };
+        }
+        Variation {
+            withheld,
+            ..Variation::default()
+        }
     }
 
     fn with_priority<T>(&mut self, priority: Priority, work: impl FnOnce(&mut Self) -> T) -> T {

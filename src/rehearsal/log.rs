@@ -16,6 +16,8 @@ const ENTRIES_MAX: usize = 10_000;
 
 const TAKEN_OVER: &str = "the team found the fault repaired already, and changed nothing";
 const PARTLY_TAKEN_OVER: &str = "the team found a part repaired already, and worked on the rest";
+const OUTDATED: &str = "the team had no repair to make before your change on its side, and has not \
+                        looked since";
 
 /// One command or key press.
 #[derive(Clone, Debug)]
@@ -225,10 +227,24 @@ impl CommandLog {
         self.taken_over(entry) == entry.scheduled.len().max(1)
     }
 
+    /// Whether a team that has found no fault replies after the operator has changed its side.
+    fn is_outdated(&self, request: &Entry, reply: SimTime) -> bool {
+        let team = request.team();
+        let later = self.until(reply).iter().skip_while(|it| !std::ptr::eq(*it, request));
+        let own = later.filter(|it| it.team().is_none());
+        team.is_some()
+            && request.scheduled.is_empty()
+            && request.impact.reported.is_empty()
+            && own
+                .flat_map(|it| it.impact.changes())
+                .any(|it| Some(it.property.owner()) == team)
+    }
+
     /// When a delayed action or an escalation ends, and the message shown then.
     pub(crate) fn completion<'a>(&self, entry: &'a Entry) -> Option<(SimTime, &'a str)> {
         let (at, message) = entry.completion.as_ref()?;
         let message = match self.taken_over(entry) {
+            0 if self.is_outdated(entry, *at) => OUTDATED,
             0 => message,
             _ if self.is_taken_over(entry) => TAKEN_OVER,
             _ => PARTLY_TAKEN_OVER,

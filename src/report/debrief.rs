@@ -2,7 +2,7 @@
 
 use super::summary::{Style, SummaryTable};
 use super::timeline::Timeline;
-use crate::experiment::replay::findings::Findings;
+use crate::experiment::replay::attempt::{Purpose, TestedAttempt};
 use crate::rehearsal::debrief::comparison::Outcome;
 use crate::rehearsal::debrief::{Debrief, Rendered};
 use crate::session::Session;
@@ -23,8 +23,9 @@ impl Session {
     /// [`Self::compared_debrief`] without the other runs.
     pub(crate) fn told_debrief(&self) -> Option<Debrief> {
         let survey = self.survey_at_verdict()?;
-        let findings = Findings::of_attempt(self);
-        let mut debrief = self.debrief_with(self.handover_by(&survey, &findings))?;
+        let TestedAttempt { findings, proofs } =
+            TestedAttempt::of(self, &survey, Purpose::Timeline);
+        let mut debrief = self.debrief_with(self.handover_with(&survey, &proofs))?;
 
         let summary = self.run_summary();
         let timeline = Timeline::of_attempt(self, &findings);

@@ -44,7 +44,7 @@ impl Session {
     }
 
     /// The commands that have these log indexes.
-    pub(super) fn commands_of(&self, entries: impl Iterator<Item = usize>) -> Vec<Scheduled> {
+    pub(crate) fn commands_of(&self, entries: impl Iterator<Item = usize>) -> Vec<Scheduled> {
         let logged = self.command_log().entries();
         let entries = entries.filter_map(|it| logged.get(it));
         entries.flat_map(|it| it.scheduled.clone()).collect()

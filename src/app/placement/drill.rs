@@ -158,7 +158,12 @@ impl Maker<'_> {
     fn tested(&self) -> Result<Result<Arranged, Box<Session>>, String> {
         let (mut arranged, scenario) = self.load()?;
         if self.setting.player == Some(Mode::Operator) {
-            arranged.opening = Some(Opening::of(arranged.source.clone(), scenario.clone()));
+            let set = &arranged.remaining(self.setting.set);
+            let setting = Setting {
+                set,
+                ..self.setting
+            };
+            arranged.opening = Some(Opening::start(arranged.source.clone(), &setting));
         }
         let lines = scenario.playbook.reference().to_vec();
         let mut idle =

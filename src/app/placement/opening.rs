@@ -23,12 +23,6 @@ impl Opening {
         let run = Task::start(move || on_call(open_rehearsal(&text, seed, &set).ok()?));
         Self { source, run }
     }
-
-    /// [`Self::start`] for a `source` that is loaded already.
-    pub(super) fn of(source: Source, scenario: Scenario) -> Self {
-        let run = Task::start(move || on_call(scenario));
-        Self { source, run }
-    }
 }
 
 /// `scenario` in operator mode at its first page; `None` if there is none. An `opening` must be

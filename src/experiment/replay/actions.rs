@@ -5,6 +5,7 @@
 //! Leaving out one action at a time would credit neither of two that each end the outage, so that
 //! replay only qualifies the credit.
 
+mod damage;
 mod find;
 pub(crate) mod goals;
 
@@ -17,7 +18,6 @@ use super::problem::TestedProblem;
 use super::toll::{Effect, Figure, Scale};
 use super::{Replayer, Variation};
 use crate::compact::{Sort, push_new};
-use crate::experiment::effects::measures_of;
 use crate::insight::diagnosis::triage::{ProblemHarm, Role, Symptom};
 use crate::insight::diagnosis::warning::WarningKind;
 use crate::insight::measurement::accounts::thresholds::is_remarkable;
@@ -78,8 +78,8 @@ pub(crate) enum Credit {
     Effects(Vec<Effect>),
     /// It changes nothing by itself, but the run is worse without it.
     Needed,
-    /// It reverses the action at this time, whose effects are those of both.
-    Reverses(SimTime),
+    /// It reverses the action at this time, or does harm only with it. That has the effects of both.
+    CountedWith(SimTime),
     Refused,
     Untested,
 }
@@ -264,49 +264,6 @@ impl Response {
     }
 }
 
-/// Damage can show only after a later action, as when a consumer starts at an offset that was
-/// reset. It goes to the action at which the problem's chain of causes ends, and not to an earlier
-/// one that has only made that possible.
-fn charge_cause(actions: &mut [Action], problem: &TestedProblem) {
-    let is_cause = |it: &Action| {
-        problem
-            .faults
-            .first()
-            .is_some_and(|own| it.has(&own.commands[0]))
-            && matches!(it.credit, Credit::Effects(_))
-    };
-    let Some(index) = actions.iter().position(is_cause) else {
-        return;
-    };
-    let measure = measures_of(problem.lead().symptom).next();
-    let is_own = |it: &mut Effect| {
-        it.figure.is_damage()
-            && !it.is_gain()
-            && measure.is_some()
-            && it.figure.measure() == measure
-    };
-    for earlier in &mut actions[..index] {
-        if let (Credit::Effects(effects), Some(Hindsight::Overturned(alone))) =
-            (&mut earlier.credit, &mut earlier.hindsight)
-            && !alone.iter_mut().any(is_own)
-            && !effects.iter_mut().all(is_own)
-        {
-            effects.retain_mut(|it| !is_own(it));
-        }
-    }
-    let mut credits = actions[index..]
-        .iter_mut()
-        .filter_map(|it| match &mut it.credit {
-            Credit::Effects(effects) => Some(effects),
-            _ => None,
-        });
-    if let Some(own) = credits.next()
-        && !own.iter_mut().any(is_own)
-    {
-        own.extend(credits.find_map(|it| it.extract_if(.., is_own).next()));
-    }
-}
-
 impl Replayer<'_> {
     pub(super) fn measure_actions(&mut self, problems: &[TestedProblem]) -> Response {
         let helpful = self.helpful(problems);
@@ -360,9 +317,9 @@ impl Replayer<'_> {
             let after = it.value(total.figure, &self.original_for(false));
             Some(Effect { after, ..total })
         });
-        scale.and_then(|it| self.credit(&mut actions, it, total.map(|it| it.figure)));
-        for problem in problems {
-            charge_cause(&mut actions, problem);
+        if let Some(scale) = scale {
+            self.credit(&mut actions, scale, total.map(|it| it.figure));
+            damage::assign(&mut actions, problems, scale);
         }
         Response {
             actions,
@@ -417,36 +374,14 @@ impl Replayer<'_> {
         averted
     }
 
-    /// The run with only the actions that are `kept`. It is the replay without some faults, if they
-    /// have just the other commands.
+    /// The run with only the actions that are `kept`.
     fn with_only(&self, actions: &[Action], kept: &[bool]) -> Variation {
         let others = actions
             .iter()
             .zip(kept)
             .filter(|&(it, &is_kept)| !is_kept && it.credit != Credit::Refused);
         let commands = others.flat_map(|(it, _)| &it.commands);
-        let mut withheld: Vec<_> = commands.map(|it| it.command.clone()).collect();
-        withheld.stable_sort_by_key(|it| it.at);
-
-        let commands_of = |fault: usize| &self.faults[fault].commands;
-        let is_withheld =
-            |&fault: &usize| commands_of(fault).iter().all(|it| withheld.contains(it));
-        let omitted: Vec<_> = (0..self.faults.len()).filter(is_withheld).collect();
-        if omitted
-            .iter()
-            .map(|&it| commands_of(it).len())
-            .sum::<usize>()
-            == withheld.len()
-        {
-            return Variation {
-                omitted,
-                ..Variation::default()
-            };
-        }
-        Variation {
-            withheld,
-            ..Variation::default()
-        }
+        self.without(commands.map(|it| it.command.clone()).collect())
     }
 
     fn outcome_with(&mut self, actions: &[Action], kept: &[bool]) -> Option<Rc<ReplayOutcome>> {
@@ -486,7 +421,7 @@ impl Replayer<'_> {
             if !helps && !reversals.is_empty() {
                 for &later in &reversals {
                     kept[later] = true;
-                    actions[later].credit = Credit::Reverses(actions[index].at());
+                    actions[later].credit = Credit::CountedWith(actions[index].at());
                 }
                 after = self.outcome_with(actions, &kept)?;
             }

@@ -7,13 +7,11 @@ use super::chains::{Explained, Revised};
 use super::examine::Examined;
 use super::outlook::Outlook;
 use super::problem::TestedProblem;
-use super::toll::RECOVERY_MIN;
 use super::{Budget, Replayer};
 use crate::compact::{Sort, SortedMap};
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::{Finding, Role, Symptom, SymptomPart};
 use crate::insight::run_summary::RunSummary;
-use crate::rehearsal::Rehearsal;
 use crate::session::Session;
 use crate::session::faults::Fault;
 use crate::sim::time::SimTime;
@@ -77,33 +75,6 @@ impl Findings {
         let mut replayer = Replayer::new(run, summary, Budget::Automatic);
         replayer.fixed_problems = 0;
         Self::by(replayer, summary)
-    }
-
-    /// The problems of a rehearsal, whose causes need no test, and what each of the operator's
-    /// actions did.
-    pub(crate) fn of_attempt(attempt: &Session) -> Self {
-        let mut run = if attempt.insight().is_trial() {
-            attempt.rerun()
-        } else {
-            attempt.clone()
-        };
-        run.keep_forks();
-        // A replay needs the time to recover a little later.
-        let recovery = attempt.rehearsal().and_then(Rehearsal::recovery);
-        let end = recovery.map_or(SimTime::ZERO, |it| it.at + RECOVERY_MIN);
-        if run.run_to("replaying", end.max(attempt.now())).is_err() {
-            return Self::default();
-        }
-        run.judge_as_written();
-        let run = run.ended();
-        let summary = run.run_summary();
-
-        let mut findings = Self::untested(&run, &summary);
-        let mut replayer = Replayer::new(&run, &summary, Budget::Automatic);
-        if run.is_attempt() {
-            findings.response = replayer.measure_actions(&findings.problems);
-        }
-        findings
     }
 
     /// The problems with the causes at which their chains end.

@@ -13,6 +13,7 @@ use crate::insight::diagnosis::why::Diagnosis;
 use crate::insight::measurement::trend::recorder::Buffered;
 use crate::insight::run_summary::RunSummary;
 use crate::insight::verdict::expect::judge::{Judgement, Outcome};
+use crate::rehearsal::Rehearsal;
 use crate::session::{Session, faults};
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
@@ -38,6 +39,8 @@ pub(super) struct ReplayOutcome {
     /// The brokers that a rolling restart has not reached by the end.
     pub(super) unrolled: usize,
     pub(super) toll: Toll,
+    /// The goals of a rehearsal that have not held for long enough at the end.
+    pub(super) unmet_goals: Vec<String>,
     /// The rest of the run, if it has stopped at its recovery. Only its harm is then complete.
     pub(super) unplayed: SimSpan,
     pub(super) is_coarse: bool,
@@ -57,10 +60,13 @@ impl ReplayOutcome {
         let insight = session.insight();
         let peak = |producer| insight.curves.producers.get(&producer).map(|it| it.peak);
         let producers = session.simulation().config().producer_indices();
+        let rehearsal = session.rehearsal().into_iter();
+        let unmet_goals = rehearsal.flat_map(Rehearsal::unmet_goals);
         Self {
             peaks: producers.map(|it| peak(it).unwrap_or_default()).collect(),
             unrolled: session.simulation().brokers_to_roll(),
             toll: Toll::of(session),
+            unmet_goals: unmet_goals.map(str::to_owned).collect(),
             amounts: triage.amounts.clone(),
             findings: triage.findings.clone(),
             diagnoses: insight.diagnoses().all().into_iter().cloned().collect(),

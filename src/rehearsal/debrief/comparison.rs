@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::Debrief;
 use crate::insight::comparison::Measure;
+use crate::insight::observation::names;
 use crate::insight::run_summary::RunSummary;
 use crate::sim::config::Config;
 use crate::sim::ids::GroupIndex;
@@ -14,6 +15,9 @@ pub(crate) struct Outcome {
     pub(crate) run: &'static str,
     pub(crate) verdict: &'static str,
     pub(crate) score: u32,
+    /// The points that its handover costs.
+    #[serde(skip)]
+    pub(crate) handover_points: u32,
     /// Seconds from the page to recovery.
     pub(crate) recovery: Option<f64>,
     pub(super) failed: u64,
@@ -48,6 +52,7 @@ impl Outcome {
             run,
             verdict: debrief.verdict,
             score: debrief.score,
+            handover_points: debrief.handover.rows().iter().map(|it| it.points).sum(),
             recovery: times
                 .mitigate
                 .map(|at| at - times.page.unwrap_or(times.begins)),
@@ -60,7 +65,7 @@ impl Outcome {
             peak_lags: config.group_indices().map(peak_lag).collect(),
             group: summary
                 .worst_group
-                .map(|it| (it, config.groups[it.index()].name.clone())),
+                .map(|it| (it, names::group(config, it).to_owned())),
         }
     }
 }

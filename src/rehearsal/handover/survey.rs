@@ -335,6 +335,17 @@ impl<'a> Survey<'a> {
             .collect()
     }
 
+    /// The faults that the operator has made, and the incident's properties that the operator has
+    /// left at another value than the healthy one.
+    pub(crate) fn operators_faults(&self) -> Vec<Property> {
+        let is_own = |property: &&Property| {
+            let writer = self.writer(property).map(|it| &self.entries[it]);
+            (self.struck.contains(*property) || self.state.get(property).is_fault())
+                && writer.is_some_and(|it| it.team().is_none())
+        };
+        self.differences().filter(is_own).cloned().collect()
+    }
+
     /// Whether the incident has changed a property that a command has
     /// since repaired, or is repairing.
     pub(crate) fn is_repaired(&self, property: &Property) -> bool {

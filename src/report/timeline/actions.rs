@@ -93,7 +93,7 @@ fn credit(row: &mut Row, action: &Action, clock: Clock) {
             phrases.join(", ")
         }
         Credit::Needed => "needed by a later action".to_owned(),
-        Credit::Reverses(at) => format!("counted with {}", clock.at(*at)),
+        Credit::CountedWith(at) => format!("counted with {}", clock.at(*at)),
         Credit::Refused => "refused".to_owned(),
         Credit::Untested => "untested".to_owned(),
     });

@@ -253,7 +253,7 @@ impl Attempt<'_> {
     /// Whether an action is counted with an `earlier` one, which it undoes.
     fn reverses(&self, action: &Action, earlier: &Action) -> bool {
         let mut faults = self.findings.faults.iter();
-        matches!(action.credit, Credit::Reverses(_))
+        matches!(action.credit, Credit::CountedWith(_))
             && faults.any(|it| {
                 earlier.has(&it.commands[0]) && it.commands.contains(&action.commands[0].command)
             })

@@ -175,13 +175,28 @@ impl Session {
         survey: Option<&Survey<'_>>,
     ) -> Response {
         let found = survey.and_then(|it| self.findings(team, subject, it));
-        found.unwrap_or_else(|| Response {
+        let response = found.unwrap_or_else(|| Response {
             is_concerned: false,
             ..Response::words(match subject {
                 Some(it) => format!("We found nothing wrong with {}.", it.name),
                 None => "We found nothing wrong on our side.".to_owned(),
             })
-        })
+        });
+        let Some(survey) = survey else {
+            return response;
+        };
+
+        // A team does not undo what the operator has done, but it sees it.
+        let is_owned = |it: &Property| self.owns(team, subject, it);
+        let own = survey.operators_faults().into_iter().filter(is_owned);
+        let own: Vec<_> = own.map(|it| survey.describe(&it)).collect();
+        let seen = format!("We have left what your commands did: {}.", abridged(&own));
+        let reply = match (own.is_empty(), survey.faults().iter().any(is_owned)) {
+            (true, _) => response.reply,
+            (false, true) => format!("{} {seen}", response.reply),
+            (false, false) => seen,
+        };
+        Response { reply, ..response }
     }
 
     /// An owner repairs its open faults if it can, and otherwise confirms its part in the incident.

@@ -145,6 +145,65 @@ fn a_team_does_not_claim_the_repairs_of_the_operator() {
 }
 
 #[test]
+fn a_team_does_not_call_a_fault_repaired_that_the_operator_has_brought_back() {
+    // The goal is out of reach, so that the game goes on.
+    let goal = "[[victory]]\nmetric = 'controller.FencedBrokerCount'\nabove = 5\n\
+                [prometheus]\nrules = ['builtin']";
+    for (asked, reply) in [
+        (50, "We have left what your commands did: broker 2 is down"),
+        (30, "before your change on its side"),
+    ] {
+        let mut lines = [
+            (0, "broker start 2,3"),
+            (40, "broker stop 2"),
+            (asked, "escalate platform"),
+            (120, "give-up"),
+        ];
+        lines.sort_unstable();
+        let script = lines.map(|(at, line)| format!("at page+{at}s {line}"));
+        let debrief = two_down(&format!("{TWO_DOWN}{goal}"), &script.join("\n"), 1);
+        row(&debrief, reply);
+    }
+}
+
+#[test]
+fn records_that_two_actions_abandon_together_are_listed_once() {
+    // Only a producer that runs again can fill the buffer that the restart discards.
+    let scenario = TWO_DOWN.replace(
+        "2,3' }",
+        "2,3' }, { at = '30s', do = 'producer crash shop' }",
+    );
+    let script = "at page producer restart shop\nat page+60s kubectl scale deploy/shop --replicas=0\n\
+                  at page+2m give-up";
+    let debrief = two_down(&scenario, script, 1);
+    let effects = rows(&debrief)
+        .iter()
+        .filter_map(|it| it["effects"].as_array());
+    let abandoned = effects.flatten().filter(|it| it["figure"] == "abandoned");
+    let size = |it: &Value| it["after"].as_f64().unwrap() - it["before"].as_f64().unwrap();
+    let listed: f64 = abandoned.map(size).sum();
+    let total = debrief["summary"]["delivery"]["records_abandoned"].as_f64();
+    assert!(0.0 < listed && Some(listed) <= total, "{debrief:#}");
+}
+
+#[test]
+fn a_few_hot_keys_do_not_stand_for_all_keys() {
+    let sandbox = Sandbox::empty();
+    sandbox.write(
+        "acts.txt",
+        "at page deploy web-python partitioner=murmur2_random",
+    );
+    let line = "rehearse two-addresses --mode operator --script acts.txt --format json";
+    let debrief = sandbox.run(line, 0).json();
+    // Two unrelated hashes agree on one key in twelve.
+    let share = debrief["summary"]["partitions"]["moved_keys_share"].as_f64();
+    assert!(
+        share.is_some_and(|it| (it - 11.0 / 12.0).abs() < 0.01),
+        "{share:?}"
+    );
+}
+
+#[test]
 fn a_repair_that_a_team_was_about_to_make_only_comes_sooner() {
     let script = "at page escalate platform\nat page+10s broker start 2,3\nat page+2m logs brokers";
     let debrief = two_down(TWO_DOWN, script, 0);

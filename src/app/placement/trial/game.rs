@@ -92,22 +92,13 @@ impl Trial<'_> {
         check_evidence(&runs, &game, twist, page)?;
 
         victims.unavoidable = bad_records(&runs.solved);
-        // A twist is not decisive only because its fault is left for the handover.
-        let won = runs
-            .usual
-            .iter()
-            .filter(|it| twist.is_decisive && it.is_won());
-        let excused: u32 = won
-            .filter_map(Session::debrief)
-            .flat_map(|it| it.handover.costs())
-            .map(|it| it.points)
-            .sum();
         let usual = runs
             .usual
             .and_then(|it| it.into_outcome(USUAL, victims.unavoidable));
-        let defeats_usual = usual
-            .as_ref()
-            .is_some_and(|it| it.score + excused < PASSING_SCORE);
+        // A twist is not decisive only because its fault is left for the handover.
+        let defeats_usual = usual.as_ref().is_some_and(|it| {
+            it.score + it.handover_points * u32::from(twist.is_decisive) < PASSING_SCORE
+        });
         if twist.is_decisive && !defeats_usual {
             return Err("its usual solution wins in spite of the complication".to_owned());
         }

@@ -36,6 +36,8 @@ impl KeyMoves {
             .original
             .get_or_insert_with(|| Arc::clone(simulation.shared_config()));
         let mut reviewed = Vec::new();
+        // By topic: the keys that move, and all keys of the loads that are placed anew.
+        let mut counts: SortedMap<_, (f64, f64)> = SortedMap::new();
         for (producer, configured) in config.producer_indices().zip(&config.producers) {
             for load in &configured.loads {
                 let Some(&first_count) = self.first_counts.get(&load.topic) else {
@@ -62,11 +64,16 @@ impl KeyMoves {
                     let before = placing.place(Some(key), first_count);
                     before.is_some() && count > 1 && before != current.place(Some(key), count)
                 };
-                if let moved @ 1.. = keys.iter().filter(moves).count() {
-                    let share = self.shares.entry(load.topic).or_default();
-                    *share = share.max(moved as f64 / keys.len() as f64);
-                }
+                let share = keys.iter().filter(moves).count() as f64 / keys.len().max(1) as f64;
+                let own = load.keys.keys.len() as f64;
+                let (moved, all) = counts.entry(load.topic).or_default();
+                *moved += share * own;
+                *all += own;
             }
+        }
+        for (&topic, &(moved, all)) in counts.iter().filter(|it| it.1.0 > 0.0) {
+            let share = self.shares.entry(topic).or_default();
+            *share = share.max(moved / all);
         }
     }
 }
