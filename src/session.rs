@@ -19,6 +19,7 @@ pub(crate) mod challenge;
 mod execute;
 pub(crate) mod faults;
 mod focus;
+mod foresight;
 pub(crate) mod fork;
 mod journal;
 pub(crate) mod key_moment;
@@ -137,6 +138,7 @@ pub struct Session {
     settling: settling::Settling,
     /// The faults on the time axis, and how far the run was when they were listed.
     fault_changes: background::Slot<([usize; 3], Vec<faults::changes::Change>)>,
+    foreseen: background::Slot<foresight::Foreseen>,
     /// Reusable buffer for the engine's output.
     output: EventBatch,
 }
@@ -192,6 +194,7 @@ impl Session {
             attached: background::Slot::empty(),
             settling: background::Slot::empty(),
             fault_changes: background::Slot::empty(),
+            foreseen: background::Slot::empty(),
             output: EventBatch::default(),
             spec,
         };

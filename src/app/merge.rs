@@ -17,8 +17,7 @@ const HELP: &str = "Exit codes: those of the sweep or swarm; 2 if a shard is mis
 /// Combine the shards of a sweep into one report.
 #[derive(Args)]
 #[command(after_help = HELP)]
-#[command(mut_arg("marker", |it| it.hide(true)), mut_arg("preset", |it| it.hide(true)))]
-#[command(mut_arg("presenter", |it| it.hide(true)))]
+#[command(mut_arg("preset", |it| it.hide(true)), mut_arg("presenter", |it| it.hide(true)))]
 pub(crate) struct MergeArgs {
     /// The results file of every shard, in any order.
     #[arg(required = true, value_name = "FILE")]

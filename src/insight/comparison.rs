@@ -97,15 +97,6 @@ impl Change {
         }
     }
 
-    /// After minus before, with its sign; empty unless both are numbers.
-    pub(crate) fn difference(&self) -> String {
-        let Some((measure, [Some(before), Some(after)])) = self.measured() else {
-            return String::new();
-        };
-        let sign = if after < before { "-" } else { "+" };
-        format!("{sign}{}", measure.show(Some((after - before).abs()), true))
-    }
-
     /// [`Change::shown`] to follow the label, as in `buffer full at 7.7 s`.
     pub(crate) fn phrases(&self) -> [String; 2] {
         let [before, after] = self.shown();

@@ -14,7 +14,6 @@ use crate::insight::observation::metrics::latency::windowed::Period;
 use crate::insight::observation::metrics::series::Series;
 use crate::insight::observation::record_trace;
 use crate::insight::verdict::expect::judge::Judgement;
-use crate::kafka::metric_name::ProducerMetric;
 use crate::promql::Labels;
 use crate::sim::Simulation;
 use crate::sim::fact::{ErrorClass, Fact};
@@ -35,15 +34,6 @@ impl Insight {
 
     pub(crate) fn reading<'a>(&'a self, simulation: &'a Simulation) -> Reading<'a> {
         reading_of!(self, simulation)
-    }
-
-    /// The series of a metric of a producer's client, if it is sampled.
-    pub(crate) fn client_series(
-        &self,
-        producer: ProducerIndex,
-        metric: ProducerMetric,
-    ) -> Option<&Series> {
-        self.series(Metric::client(producer, metric))
     }
 
     /// The series of one of kdrill's own producer metrics, if it is sampled.

@@ -44,6 +44,8 @@ pub(crate) struct Entry {
     pub(crate) impact: Impact,
     /// The operations of other teams that this command makes needless.
     pub(crate) takes_over: Vec<Scheduled>,
+    /// The later entries that it has dropped, because it was given after a rewind.
+    pub(crate) dropped: Vec<Self>,
 }
 
 /// Whether a team was asked about something that it can fix.
@@ -98,6 +100,7 @@ impl Entry {
             input: None,
             impact: Impact::default(),
             takes_over: Vec::new(),
+            dropped: Vec::new(),
         }
     }
 
@@ -230,7 +233,10 @@ impl CommandLog {
     /// Whether a team that has found no fault replies after the operator has changed its side.
     fn is_outdated(&self, request: &Entry, reply: SimTime) -> bool {
         let team = request.team();
-        let later = self.until(reply).iter().skip_while(|it| !std::ptr::eq(*it, request));
+        let later = self
+            .until(reply)
+            .iter()
+            .skip_while(|it| !std::ptr::eq(*it, request));
         let own = later.filter(|it| it.team().is_none());
         team.is_some()
             && request.scheduled.is_empty()
@@ -275,18 +281,22 @@ impl CommandLog {
         self.entries.insert(self.until(entry.at).len(), entry);
     }
 
-    /// Drops the entries after this time, with what they have scheduled.
-    pub(crate) fn truncate(&mut self, time: SimTime) {
-        self.keep_first(self.until(time).len());
-        self.transcript.truncate(time);
-    }
-
-    /// Drops all but the first entries, with what they have scheduled.
-    pub(crate) fn keep_first(&mut self, count: usize) {
-        if count < self.entries.len() {
-            self.entries.truncate(count);
+    /// Records a change in place of all later entries, and of what they have scheduled.
+    pub(crate) fn diverge(&mut self, mut entry: Entry) {
+        entry.dropped = self.entries.split_off(self.until(entry.at).len());
+        if !entry.dropped.is_empty() {
             self.reschedule();
         }
+        self.transcript.truncate(entry.at);
+        self.record(entry);
+    }
+
+    /// Removes all but the first entries, and brings back what the others have dropped.
+    pub(crate) fn undo_from(&mut self, count: usize) {
+        let undone = self.entries.split_off(count);
+        self.entries
+            .extend(undone.into_iter().flat_map(|it| it.dropped));
+        self.reschedule();
     }
 
     /// Lets the teams make the repairs that these `omitted` commands had taken over.

@@ -74,8 +74,7 @@ impl Session {
             return Err(problem.hint("rewind first with `,`, `[` or `goto -10s`"));
         }
         self.diverge_at(entry.at);
-        self.log_mut().truncate(entry.at);
-        self.log_mut().record(entry);
+        self.log_mut().diverge(entry);
         let _given = self.submit_due();
         Ok(())
     }

@@ -48,9 +48,9 @@ impl Session {
         self.spec.attempt.is_briefed = true;
     }
 
-    /// Attributes the following entries to an input, so that the debrief can quote it.
+    /// Attributes the following entries to an input, which an undo removes and a debrief quotes.
     pub(super) fn begin_input(&mut self, text: &str) {
-        if self.rehearsal.is_some() && self.secrets().learn(text, Syntax::Command).is_ok() {
+        if self.secrets().learn(text, Syntax::Command).is_ok() {
             self.spec.attempt.log.input = Some(self.secrets().mask_command(text).trim().into());
         }
     }

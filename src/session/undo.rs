@@ -10,6 +10,8 @@ pub(crate) struct TypedChange {
     pub(crate) at: SimTime,
     /// Without secrets.
     pub(crate) line: String,
+    /// The inputs with a later change that it has dropped, because it followed a rewind.
+    pub(crate) dropped: Vec<String>,
 }
 
 impl Session {
@@ -26,7 +28,12 @@ impl Session {
 
     pub(crate) fn last_change(&self) -> Option<TypedChange> {
         let (_, input) = self.last_changing_input()?;
+        let dropped = input
+            .iter()
+            .flat_map(|it| it.dropped.chunk_by(Entry::has_input_of));
+        let dropped = dropped.filter(|it| it.iter().any(|it| it.kind == Kind::Change));
         Some(TypedChange {
+            dropped: dropped.map(|it| it[0].quoted().to_owned()).collect(),
             at: input[0].at,
             line: input[0].quoted().to_owned(),
         })
@@ -43,7 +50,7 @@ impl Session {
         let change = self.last_change().filter(|_| self.snapshots.are_kept())?;
         let (kept, _) = self.last_changing_input()?;
         let before = self.journal().to_vec();
-        self.log_mut().keep_first(kept);
+        self.log_mut().undo_from(kept);
         let after = self.journal().iter();
         let common = after.zip(&before).take_while(|(a, b)| a == b).count();
 

@@ -26,9 +26,6 @@ pub(crate) const WIDTH_MIN: u16 = 80;
 /// The minimum terminal height of the dashboard: 24 rows, less a multiplexer's status line.
 pub(crate) const HEIGHT_MIN: u16 = 23;
 
-/// Lines above an expanded pane. The second is the timeline.
-pub(crate) const HEADER_LINES: u16 = 2;
-
 /// The number of rows that a run has for each pane, which decides how lines are allotted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Wants {
@@ -65,7 +62,7 @@ pub(crate) struct Slot {
 /// The dashboard's layout at one terminal size.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dashboard {
-    /// Scenario, time, speed, timeline.
+    /// Scenario, state and speed.
     pub(crate) header: Rect,
     /// The area between header and footer.
     pub body: Rect,
@@ -85,15 +82,10 @@ pub(crate) const fn is_large_enough(area: Rect) -> bool {
     area.width >= WIDTH_MIN && area.height >= HEIGHT_MIN
 }
 
-/// Lays out a header of `lines` lines, the body and the footer. `divide` splits the body into
-/// slots.
-pub(crate) fn with_header(
-    area: Rect,
-    lines: u16,
-    divide: impl FnOnce(Rect) -> Vec<Slot>,
-) -> Dashboard {
+/// Lays out the header, the body and the footer. `divide` splits the body into slots.
+pub(crate) fn with_header(area: Rect, divide: impl FnOnce(Rect) -> Vec<Slot>) -> Dashboard {
     let header = Rect {
-        height: lines.min(area.height),
+        height: area.height.min(1),
         ..area
     };
     let footer_y = area.bottom().saturating_sub(1).max(header.bottom());
@@ -223,9 +215,7 @@ mod tests {
             load_lines: wants.partitions.saturating_add(2),
             compared: 0,
         };
-        with_header(area, HEADER_LINES, |body| {
-            overview::slots(body, wants, usage)
-        })
+        with_header(area, |body| overview::slots(body, wants, usage))
     }
 
     proptest! {

@@ -3,13 +3,12 @@
 //! values, then draws them.
 
 mod activity;
-mod before_after;
 pub(super) mod board;
 pub(crate) mod caption;
 pub(super) mod card;
+mod changes;
 pub(super) mod cluster;
 mod consumers;
-pub(super) mod difference;
 pub(super) mod end_card;
 pub(super) mod events;
 pub(super) mod expectations;
@@ -30,11 +29,9 @@ pub(super) mod partition_log;
 pub mod partitions;
 pub(super) mod playbook;
 pub(super) mod producers;
-pub(super) mod queue;
 mod real_clients;
 mod remark;
 mod rollup;
-pub(super) mod room;
 mod runbook;
 pub(super) mod settings;
 pub(super) mod sheet;

@@ -87,6 +87,8 @@ pub struct Run {
     pub session: Session,
     /// The other branch of a fork, or the run before a what-if.
     pub other: Option<Session>,
+    /// The what-ifs before the current one, the latest last.
+    earlier: Vec<what_if::Earlier>,
     /// Whether frames have a real-time budget.
     pub patience: Patience,
     /// Frames do not advance past this time, so that a script can act exactly there.
@@ -106,6 +108,7 @@ impl Run {
             model,
             session,
             other: None,
+            earlier: Vec::new(),
             patience: Patience::default(),
             horizon: SimTime::NEVER,
         };
@@ -320,7 +323,7 @@ fn perform(run: &mut Run, load: &Loader<'_>, task: Task) -> Option<Effect> {
         Task::Undo => undo::last_change(run),
         Task::UndoWhatIf => what_if::undo(run),
         Task::ListDifferences => what_if::list_differences(run),
-        Task::OpenEndCard => end_card::open(run),
+        Task::OpenEndCard(is_unasked) => end_card::open(run, is_unasked),
         Task::TrySuggestion => end_card::try_selected(run)?,
         Task::ReplayFromStart => end_card::replay(run),
         Task::SkipToCaption => skip::to_next_caption(run),

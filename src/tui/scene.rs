@@ -1,6 +1,7 @@
 //! `Scene`: read-only access to the UI model and the session for drawing one dashboard frame, with
 //! the queries that panes share, such as metric samples and what a blind rehearsal hides.
 
+mod foresight;
 mod on_call;
 mod planned;
 mod steady;
@@ -32,12 +33,9 @@ use crate::tui::state::listing::SortKey;
 use crate::tui::state::model::Model;
 use crate::tui::state::panes::Detail;
 use crate::tui::state::seek::{self, Told};
-use crate::tui::state::what_if::Relation;
 use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::chart::Sample;
-use crate::tui::widget::raster::DOTS_X;
-use crate::tui::widget::timeline::Mark;
+use crate::tui::widget::time_axis::Mark;
 
 /// The maximum number of partitions whose rates are sampled for panes.
 const PARTITIONS_SAMPLED_MAX: usize = 128;
@@ -45,9 +43,7 @@ const PARTITIONS_SAMPLED_MAX: usize = 128;
 const PRODUCERS_LIVE_MAX: usize = 32;
 /// The maximum number of topics with charts.
 const TOPICS_SAMPLED_MAX: usize = 4;
-/// A run up to this long is on the time axis whole from its start.
-const WHOLE_RUN_MAX: SimTime = SimTime::from_seconds(300);
-/// The first time axis of a longer run, in seconds.
+/// The shortest time axis, in seconds.
 const FIRST_AXIS_SECONDS: u64 = 60;
 
 /// The UI model and the session, borrowed for drawing one frame.
@@ -60,7 +56,7 @@ pub struct Scene<'a> {
     pub(crate) marks: Vec<Mark>,
     /// The branch that this scene shows, if the run is forked.
     pub(crate) branch: Option<Branch>,
-    /// The other branch of a fork, or the run before a change. Chart axes are shared with it.
+    /// The other branch of a fork, or the run before a change. Scales are shared with it.
     beside: Option<&'a Session>,
     /// Whether this is the scene of the run beside the dashboard's own.
     is_other: bool,
@@ -156,6 +152,15 @@ impl<'a> Scene<'a> {
     /// The run before a what-if.
     pub(crate) fn previous(&self) -> Option<&'a Session> {
         self.beside.filter(|_| self.model.what_if.is_some())
+    }
+
+    /// The run before a what-if and the what-if, or else the branches A and B.
+    pub(crate) fn compared(&self) -> Option<[&'a Session; 2]> {
+        match self.branch {
+            Some(Branch::A) => Some([self.session, self.beside?]),
+            Some(Branch::B) => Some([self.beside?, self.session]),
+            None => Some([self.previous()?, self.session]),
+        }
     }
 
     /// The pane that shows in a slot.
@@ -333,7 +338,7 @@ impl<'a> Scene<'a> {
         self.session.now()
     }
 
-    /// The time range that all charts show.
+    /// The time range that all lanes show.
     pub fn window(&self) -> TimeWindow {
         match self.demo() {
             Some(demo) => demo.window,
@@ -347,23 +352,30 @@ impl<'a> Scene<'a> {
             .map_or(self.now(), |it| it.now().max(self.now()))
     }
 
-    /// The end of the whole time axis. In a long run, it doubles whenever it is used up.
+    /// The end of the whole time axis. It reaches past the first fault, and doubles whenever it is
+    /// used up. A rest of the run that is shorter than half of it is included at once.
     pub(crate) fn axis_end(&self) -> SimTime {
         let end = self.session.end();
         if let Some(after) = self.before().and(self.beside).filter(|_| self.is_other) {
             return after.end();
         }
-        if end <= WHOLE_RUN_MAX || self.before().is_some() {
+        if self.before().is_some() {
             return end;
         }
 
-        let axes = self
-            .latest()
-            .as_millis()
-            .div_ceil(1_000 * FIRST_AXIS_SECONDS);
-        end.min(SimTime::from_seconds(
-            FIRST_AXIS_SECONDS * axes.next_power_of_two(),
-        ))
+        let planned = self
+            .changes()
+            .iter()
+            .filter(|it| !self.session.has_typed_at(it.from));
+        let first = planned.map(|it| it.from.as_millis()).find(|&it| it > 0);
+        let millis = self.latest().as_millis().max(first.unwrap_or(0) * 5 / 4);
+        let axes = millis.div_ceil(1_000 * FIRST_AXIS_SECONDS);
+        let seconds = FIRST_AXIS_SECONDS * axes.next_power_of_two();
+        if end <= SimTime::from_seconds(seconds * 3 / 2) {
+            end
+        } else {
+            SimTime::from_seconds(seconds)
+        }
     }
 
     /// Whether a pane has the whole screen.
@@ -420,46 +432,6 @@ impl<'a> Scene<'a> {
             .producer()
             .filter(|one| self.settings(*one).is_none())?;
         self.view(producer).queue
-    }
-
-    /// A metric's samples over the chart window, two for each of `cells`.
-    pub fn samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        self.samples_in(self.session, metric, cells)
-    }
-
-    /// [`Self::samples`] of the run before a what-if, if its metrics have the same subjects.
-    pub(crate) fn previous_samples(&self, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        let is_comparable = self.model.what_if_relation() != Some(Relation::Restructured);
-        let previous = self.previous().filter(|_| is_comparable);
-        previous.map_or_else(Vec::new, |it| self.samples_in(it, metric, cells))
-    }
-
-    fn samples_in(&self, session: &Session, metric: Metric, cells: u16) -> Vec<Option<Sample>> {
-        let Some(series) = session.insight().series(metric) else {
-            return vec![None; usize::from(cells) * DOTS_X];
-        };
-        let window = self.window();
-        series
-            .columns(window.from, window.to, usize::from(cells) * DOTS_X)
-            .iter()
-            .map(|bucket| {
-                bucket.mean().map(|mean| Sample {
-                    min: bucket.min,
-                    mean,
-                    max: bucket.max,
-                })
-            })
-            .collect()
-    }
-
-    /// [`Self::samples`] of the producer that the scene shows; empty if there is none.
-    pub(crate) fn of_producer(
-        &self,
-        metric: impl FnOnce(ProducerIndex) -> Metric,
-        cells: u16,
-    ) -> Vec<Option<Sample>> {
-        let metric = self.producer().map(metric);
-        metric.map_or_else(Vec::new, |it| self.samples(it, cells))
     }
 
     /// A metric's mean for each of `cells`; empty if it is not sampled.

@@ -10,6 +10,7 @@ mod fixed_frame;
 mod fleet;
 mod flow;
 mod fork;
+mod incident;
 mod interaction;
 mod lanes;
 mod legibility;

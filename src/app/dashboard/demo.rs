@@ -35,10 +35,8 @@ pub(super) fn command(
     let mut add = |flag: &str, value: String| words.extend([flag.to_owned(), value]);
     let settings = &model.settings;
     let config = invocation.config_file.filter(|it| it.is_file());
-    for (flag, setting) in [("--theme", Setting::Theme), ("--marker", Setting::Marker)] {
-        if config.is_some() || settings.get(setting) != Settings::default().get(setting) {
-            add(flag, settings.get(setting));
-        }
+    if config.is_some() || settings.theme != Settings::default().theme {
+        add("--theme", settings.get(Setting::Theme));
     }
     if settings.has_chosen_preset() && model.panes.layout.preset.is_none() {
         add("--preset", settings.get(Setting::Preset));

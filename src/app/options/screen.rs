@@ -12,7 +12,7 @@ use crate::command::screen::preset::Preset;
 use crate::os::{Exit, home};
 use crate::report::summary::Style;
 use crate::tui::state::settings::{Settings, Switch, file};
-use crate::tui::style::theme::{Charset, Colors, Environment, Marker, ThemeName};
+use crate::tui::style::theme::{Charset, Colors, Environment, ThemeName};
 
 /// Dashboard options.
 #[derive(Clone, Debug, Default, Args)]
@@ -24,7 +24,7 @@ pub(crate) struct ScreenOptions {
     /// Print one line per change, for screen readers and logs; implied by TERM=dumb.
     #[arg(long)]
     pub(crate) plain: bool,
-    /// Enable the mouse: click panes, scroll, drag the timeline; Shift selects text.
+    /// Enable the mouse: click panes, scroll, drag along the time axis; Shift selects text.
     #[arg(long)]
     pub(crate) mouse: bool,
     /// Keep the last frame in the terminal on exit.
@@ -46,9 +46,6 @@ pub(crate) struct AppearanceOptions {
     /// Draw with ASCII characters only.
     #[arg(long, help_heading = "Appearance")]
     pub(crate) ascii: bool,
-    /// Chart drawing style.
-    #[arg(long, value_name = "NAME", help_heading = "Appearance")]
-    pub(crate) marker: Option<Marker>,
     /// Pane layout.
     #[arg(long, value_name = "NAME", help_heading = "Appearance")]
     pub(crate) preset: Option<Preset>,
@@ -113,7 +110,6 @@ impl AppearanceOptions {
         };
         settings.theme = self.theme.unwrap_or(settings.theme);
         settings.colors = self.colors.or(settings.colors);
-        settings.marker = self.marker.unwrap_or(settings.marker);
         if let Some(preset) = self.preset {
             settings.force_preset(preset);
         }

@@ -4,7 +4,7 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "most are named after their titles")]
 pub enum View {
-    /// The pane's own table or chart.
+    /// The pane's own lanes or table.
     Standard,
     Flow,
     Activity,

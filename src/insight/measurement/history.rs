@@ -6,6 +6,7 @@
 //! - No later sample changes an impact, and no verdict does.
 //! - Start-up, a routine commit and a catch-up burst have no impact.
 
+mod changing;
 mod groups;
 mod partitions;
 mod producers;
@@ -18,16 +19,17 @@ use crate::insight::measurement::accounts::{
     Accounts, Health, PartitionAccount, ProducerAccount, simulated,
 };
 use crate::insight::measurement::condition::SATURATED;
-use crate::insight::measurement::impact::{Impact, Periods, Point, Tick, Track};
+use crate::insight::measurement::impact::{Impact, Periods, Point, RECOVERY, Tick, Track};
 use crate::insight::measurement::trend::recorder::Curves;
 use crate::insight::measurement::trend::{Calm, Trend};
 use crate::insight::observation::metrics::sampler::traffic::Traffic;
 use crate::insight::observation::transaction_history::TransactionHistory;
 use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
+pub(crate) use changing::{Changing, Level};
 use groups::Unreplicated;
-pub(crate) use partitions::is_available;
 use partitions::{Delayed, PartitionHistory};
+pub(crate) use partitions::{HotPeak, is_available};
 pub(crate) use producers::ProducerHistory;
 
 /// The time that counts as the present.
@@ -66,7 +68,7 @@ pub(crate) struct History {
     pub(crate) offered: f64,
     /// The highest rate that was both offered and acknowledged, which leaves out catch-up bursts.
     pub(crate) sustained: f64,
-    /// Newly harmed records per second. While records are only delayed, it is zero with a cost.
+    /// Newly harmed records per second. While records are only late, it is zero with a cost.
     pub(crate) harmed: Track,
     /// The sum of all producers' accounts, and the worst impact of one.
     pub(crate) account: ProducerAccount,
@@ -76,6 +78,8 @@ pub(crate) struct History {
     /// The records that the worst consumer group has yet to process. Its series has the longest
     /// backlog of any group in seconds of that group's traffic, so that groups can be compared.
     pub(crate) unread: Track,
+    /// The most that any group has had.
+    pub(crate) most_unread: Point,
     /// The part of them that is above a stalled high watermark.
     pub(crate) unreadable: u64,
     /// The offsets that groups have passed over without reading them.
@@ -108,6 +112,7 @@ struct Totals {
     acked: u64,
     due: u64,
     latency: Point,
+    is_late: bool,
     /// The records that were harmed since the previous sample.
     harmed: Point,
 }
@@ -125,6 +130,7 @@ impl History {
             account_impact: Impact::None,
             latency: track(),
             unread: track(),
+            most_unread: Point::default(),
             unreadable: 0,
             skipped: 0,
             replicas: track(),
@@ -145,6 +151,27 @@ impl History {
     pub(crate) fn current(&self, periods: &Periods) -> Impact {
         let first = self.recent.get(1).or(self.recent.front());
         first.map_or(Impact::None, |it| periods.since(it.at))
+    }
+
+    const fn tracks(&self) -> [&Track; 6] {
+        [
+            &self.acked,
+            &self.harmed,
+            &self.latency,
+            &self.unread,
+            &self.replicas,
+            &self.disk,
+        ]
+    }
+
+    /// When the last impact on any level ended, if that is long enough before `now` to be a
+    /// recovery.
+    pub(crate) fn recovery(&self, now: SimTime) -> Option<SimTime> {
+        let ends = self
+            .tracks()
+            .map(|it| it.periods.all().last().map(|it| it.to));
+        let end = ends.into_iter().flatten().max()?;
+        (RECOVERY <= now.since(end)).then_some(end)
     }
 
     /// The slowest record of the last second.
@@ -197,6 +224,7 @@ impl History {
             self.account += sample.account;
             self.account_impact = self.account_impact.max(sample.account.impact());
             totals.latency = totals.latency.worse(sample.latency);
+            totals.is_late |= sample.is_late;
             totals.harmed.value += sample.harmed.value;
             totals.harmed.impact = totals.harmed.impact.max(sample.harmed.impact);
             if sample.latency.impact != Impact::None {
@@ -219,8 +247,10 @@ impl History {
         let added = gone.saturating_sub(std::mem::replace(&mut self.gone, gone));
 
         let rate = (totals.harmed.value + added as f64) / tick.sample.as_seconds();
-        let is_late = totals.latency.impact != Impact::None;
-        let impact = totals.harmed.impact.max(Impact::of(added > 0, is_late));
+        let impact = totals
+            .harmed
+            .impact
+            .max(Impact::of(added > 0, totals.is_late));
         self.harmed.push(tick, Point::new(rate, impact));
     }
 
@@ -262,8 +292,12 @@ impl History {
             self.skipped += accounts.offsets_skipped(view);
             let unreadable = self.unreplicated.unreadable(view, tick.now);
             let unread = groups::unread(view, account, unreadable, sources);
+            self.partitions.sample_reading(view, unread.impact, tick);
             let seconds = unread.value / f64::from(account.backlog.notable_level());
             longest = longest.max(seconds);
+            if self.most_unread.value < unread.value {
+                self.most_unread = unread;
+            }
 
             // Of affected groups, the worst is the one that is furthest behind in time.
             let size = if unread.impact == Impact::None {
@@ -319,16 +353,8 @@ impl History {
 
     /// The approximate bytes that a clone copies.
     pub(crate) fn bytes_copied(&self) -> usize {
-        let tracks = [
-            &self.acked,
-            &self.harmed,
-            &self.latency,
-            &self.unread,
-            &self.replicas,
-            &self.disk,
-        ];
         let fills = self.producers.values().map(|it| &it.fill);
-        let all = tracks.into_iter().chain(fills);
+        let all = self.tracks().into_iter().chain(fills);
         all.map(|it| it.series.bytes_copied()).sum::<usize>()
             + self.partitions.delays.len() * size_of::<(u64, Periods)>()
     }

@@ -248,15 +248,24 @@ fn rate(micro_records_per_second: u64) -> String {
 /// A command line, and its first three, two and one words. One setting does not stand for several.
 pub(crate) fn labels_of_line(line: &str) -> Vec<String> {
     let words: Vec<_> = line.split(' ').collect();
+    let setting = words
+        .iter()
+        .find_map(|it| Some(it.split_once('=')?.0.trim_matches('\'')));
+    let setting = setting.filter(|it| it.contains('.') && !it.starts_with('-'));
     if let Some(tool) = words[0].strip_prefix("kafka-") {
-        let tool = tool.trim_end_matches(".sh");
+        let tool = setting.unwrap_or(tool.trim_end_matches(".sh"));
         return vec![line.to_owned(), gist(&words[1..]), tool.to_owned()];
     }
 
     let counts = [words.len(), 3, 2, 1].map(|it| it.min(words.len()));
     let is_fair = |&count: &usize| count == words.len() || !words[count - 1].contains('=');
     let counts = counts.into_iter().filter(is_fair);
-    counts.map(|it| words[..it].join(" ")).collect()
+    let mut labels: Vec<_> = counts.map(|it| words[..it].join(" ")).collect();
+    // The verb alone would not say what has changed.
+    if let Some(setting) = setting {
+        labels.splice(1.., [setting.to_owned()]);
+    }
+    labels
 }
 
 /// What the arguments of one of Kafka's tools change, such as `orders retention.ms=1000`.

@@ -44,8 +44,8 @@ use changes::Changes;
 const STRIDE: SimSpan = SimSpan::from_seconds(10);
 /// The virtual screen on which sheets and panes are laid out.
 const PAGE: Rect = Rect::new(0, 0, 160, 200);
-/// A pane height too small for a chart, so that only the text is drawn.
-const ABOVE_CHART: u16 = 5;
+/// A pane height that holds the worst queues or the first threads.
+const BRIEF_LINES: u16 = 5;
 /// An area that fits the text of lanes, but not their history.
 const LANE_TEXT: Rect = Rect::new(0, 0, 32, 16);
 /// A width too narrow for two tables side by side, whose rows would be read as one.
@@ -519,7 +519,7 @@ impl PlainFrontEnd<'_> {
         let area = match pane {
             _ if self.run.scene().shows_lanes(pane) => LANE_TEXT,
             Pane::Fill | Pane::Wait => Rect {
-                height: ABOVE_CHART,
+                height: BRIEF_LINES,
                 ..PAGE
             },
             Pane::Cluster => Rect {

@@ -5,9 +5,7 @@ use crossterm::event::{KeyModifiers, MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::{Position, Rect};
 
 use crate::command::screen::Moment;
-use crate::sim::time::SimTime;
 use crate::tui::layout::lanes;
-use crate::tui::panel::header;
 use crate::tui::render::plan::Plan;
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Layer;
@@ -38,7 +36,7 @@ impl Grip {
         }
         let plan = Plan::of(scene.model.area, scene);
         let at = Position::new(event.column, event.row);
-        let (timeline, window) = time_axis(&plan, scene);
+        let (timeline, window) = (lanes::axis(scene.summary()), scene.window());
         match event.kind {
             MouseEventKind::Down(MouseButton::Left) if timeline.contains(at) => {
                 *self = Self::Timeline;
@@ -67,18 +65,6 @@ pub(crate) fn wheel(event: MouseEvent) -> Option<Msg> {
         MouseEventKind::ScrollDown => Some(Msg::Scroll(Scroll::Down)),
         _ => None,
     }
-}
-
-/// The summary's time axis or else the header's timeline, with the times that it covers.
-fn time_axis(plan: &Plan, scene: &Scene<'_>) -> (Rect, TimeWindow) {
-    if !scene.is_expanded() {
-        return (lanes::axis(scene.summary()), scene.window());
-    }
-    let run = TimeWindow {
-        from: SimTime::ZERO,
-        to: scene.session.end(),
-    };
-    (header::timeline_area(scene, plan.dashboard.header), run)
 }
 
 fn seek(timeline: Rect, at: Position, window: TimeWindow) -> Msg {

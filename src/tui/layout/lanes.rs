@@ -1,8 +1,8 @@
 //! The layout of the overview: the summary and the main panes in one column, so that their lanes
 //! share a time axis.
 //!
-//! Invariant: it depends on the scenario, the terminal's size and the user's keys, and never on the
-//! state of the run.
+//! Invariant: it depends on the scenario, the commands, the terminal's size and the user's keys,
+//! and never on the displayed time.
 
 use ratatui::layout::Rect;
 
@@ -19,6 +19,8 @@ const TEXT_CELLS_MIN: u16 = 30;
 const TEXT_CELLS_MAX: u16 = 44;
 /// The rows of a pane that shows a table or a chart: the least that is useful, and enough.
 const VIEW_ROWS: [u16; 3] = [6, 9, 14];
+/// The mean rows of the summary's lanes before a flat pane grows.
+const SUMMARY_LANE_ROWS: u16 = 4;
 /// On call, each pane gets up to about this many rows before the rest goes to the logs.
 const ON_CALL_ROUNDS: u16 = 10;
 
@@ -44,6 +46,8 @@ pub(crate) struct Content {
     pub(crate) is_comparison: bool,
     /// On call, the lanes of each of panes 1 and 2.
     pub(crate) producers: Option<u16>,
+    /// The lanes of panes 1 to 3 that will change, if that is known.
+    pub(crate) changing: Option<[u16; 3]>,
 }
 
 /// A band of the overview, from the top.
@@ -63,6 +67,8 @@ const MAIN: [Part; 4] = [Part::Fill, Part::Wait, Part::Load, Part::Markers];
 struct Rows {
     given: [u16; 6],
     spare: u16,
+    /// The most that each part gets for now.
+    limits: [u16; 6],
 }
 
 impl Rows {
@@ -71,6 +77,7 @@ impl Rows {
         let given = &mut self.given[part as usize];
         let border = u16::from(*given == 0);
         let added = rows
+            .min(self.limits[part as usize])
             .saturating_sub(*given)
             .min(self.spare.saturating_sub(border));
         if added > 0 {
@@ -81,6 +88,7 @@ impl Rows {
 
     /// Grows a part only if it gets all of `rows`.
     fn grow_whole(&mut self, part: Part, rows: u16) {
+        let rows = rows.min(self.limits[part as usize]);
         if rows.saturating_sub(self.given[part as usize]) <= self.spare {
             self.grow(part, rows);
         }
@@ -130,10 +138,8 @@ impl Content {
         let mut rows = Rows {
             given: [0; 6],
             spare: height.saturating_sub(1),
+            limits: [u16::MAX; 6],
         };
-        let partitions = self.partitions.max(1);
-        let markers = self.markers.map_or(0, |it| it.max(1));
-        let pairs = 2 * u16::from(self.is_comparison);
 
         // Every pane gets a row, the focused one first.
         if let Some(&focused) = MAIN.get(focus.index()) {
@@ -149,25 +155,56 @@ impl Content {
         for part in [Fill, Wait, Load] {
             rows.grow(part, 1);
         }
-        rows.grow(Markers, markers.min(1));
+        rows.grow(Markers, self.markers.is_some().into());
         if let Some(producers) = self.producers {
             self.grow_on_call(&mut rows, producers, focus);
             return rows.given;
         }
 
+        if let Some(changing) = self.changing {
+            self.grow_changing(&mut rows, changing);
+        }
+        self.grow_lanes(&mut rows);
+        rows.grow(Fill, 6 + rows.spare / 2);
+        rows.grow(if self.summary > 1 { Summary } else { Fill }, u16::MAX);
+        rows.given
+    }
+
+    /// A flat pane has one lane, and so have the flat partitions together, until the lanes that
+    /// change are tall.
+    fn grow_changing(mut self, rows: &mut Rows, changing: [u16; 3]) {
+        for ((part, lanes), has_view) in MAIN.into_iter().zip(changing).zip(self.has_view) {
+            if lanes == 0 && !has_view {
+                rows.limits[part as usize] = 1;
+            }
+        }
+        if !self.has_view[2] {
+            self.partitions = self.partitions.min(changing[2].saturating_add(1));
+        }
+        self.grow_lanes(rows);
+        rows.grow(Part::Summary, self.summary * SUMMARY_LANE_ROWS);
+        rows.limits = [u16::MAX; 6];
+    }
+
+    fn grow_lanes(self, rows: &mut Rows) {
+        use Part::{Fill, Load, Markers, Summary, Wait};
+        let partitions = self.partitions.max(1);
+        let markers = self.markers.map_or(0, |it| it.max(1));
+        let pairs = 2 * u16::from(self.is_comparison);
+
         // What a small screen needs to tell an incident.
-        self.grow_views(&mut rows, 0);
+        self.grow_views(rows, 0);
         rows.grow(Summary, self.summary + pairs / 2);
         rows.grow(Markers, markers.min(self.markers_needed));
-        rows.grow(Fill, 2);
         rows.grow(Wait, 2);
+        rows.grow(Fill, 2);
         rows.grow(Load, partitions.min(2));
         rows.grow(Markers, markers.min(2));
         rows.grow(Load, partitions.min(3));
         rows.grow(Summary, self.summary + pairs);
         rows.grow_whole(Load, partitions);
         rows.grow(Fill, 3);
-        self.grow_views(&mut rows, 1);
+        self.grow_views(rows, 1);
         rows.grow(Load, partitions.min(6));
         rows.grow(Summary, self.summary + pairs + self.overlaps.min(1));
         rows.grow(Load, partitions.min(8));
@@ -180,7 +217,7 @@ impl Content {
         rows.grow(Summary, summary + 2 * growth);
         rows.grow(Wait, 2 + pairs / 2);
         rows.grow(Markers, markers.min(8));
-        self.grow_views(&mut rows, 2);
+        self.grow_views(rows, 2);
         rows.grow(Load, partitions);
 
         rows.grow(Fill, 4 + pairs);
@@ -191,9 +228,6 @@ impl Content {
         rows.grow_whole(Wait, 4 + pairs);
         rows.grow(Summary, summary + 10 * growth);
         rows.grow_whole(Load, partitions.saturating_mul(3));
-        rows.grow(Fill, 6 + rows.spare / 2);
-        rows.grow(if self.summary > 1 { Summary } else { Fill }, u16::MAX);
-        rows.given
     }
 
     /// The slots of the panes in `body`. The summary has the space above the first, and the

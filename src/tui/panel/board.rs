@@ -18,17 +18,17 @@ use ratatui::widgets::Widget;
 use super::{Panel, highlight, list};
 use crate::command::screen::pane::Pane;
 use crate::insight::observation::overview::board::{Board, BoardMetric, Table};
-use crate::text::clock::Clock;
 use crate::text::number;
 use crate::tui::layout::{below, right_of};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, Order};
 use crate::tui::state::scroll::Extent;
 use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{self, Column, total_cells};
-use crate::tui::widget::timeline::Mark;
+use crate::tui::widget::time_axis::Mark;
 use columns::{Cell, Spec};
 
 /// Names are shortened to no fewer cells than this.
@@ -55,7 +55,7 @@ pub(in crate::tui) struct BoardPane<'a> {
     selected: Option<(usize, bool)>,
     theme: &'a Theme,
     window: TimeWindow,
-    clock: Clock,
+    clock: RunClock,
     marks: &'a [Mark],
 }
 
@@ -101,7 +101,7 @@ pub(in crate::tui) fn read<'a>(
         selected: selected.map(|row| (row, scene.model.panes.is_pinned())),
         theme: scene.theme(),
         window: scene.past_window(),
-        clock: scene.session.clock(),
+        clock: RunClock::of(scene.session),
         marks: &scene.marks,
     })
 }

@@ -6,13 +6,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::before_after;
+use super::changes;
 use crate::experiment::effects::MeasuredChange;
 use crate::insight::observation::events::log::Marker;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::text::clock::Clock;
 use crate::text::wrap;
 use crate::tui::cue::{self, Cue, What};
 use crate::tui::layout::right_of;
@@ -20,6 +19,7 @@ use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::settings::Switch;
+use crate::tui::style::clock::RunClock;
 use crate::tui::widget::digits;
 use crate::tui::{state::tour, style::text};
 
@@ -124,7 +124,7 @@ fn draw_effects(
 ) -> Rect {
     let height = area.height.saturating_sub(1).max(1);
     let inside = right_of(area, MARGINS - 1);
-    let line = before_after::inline(scene.theme(), effects, inside.width);
+    let line = changes::inline(scene.theme(), effects, inside.width);
     text::put_line_cut(buffer, inside, height, &line, scene.theme().glyphs.ellipsis);
     Rect { height, ..area }
 }
@@ -295,17 +295,21 @@ pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
     let ended = ends
         .filter(|&(at, _)| at <= scene.now())
         .max_by_key(|&(at, _)| at);
-    match ended.filter(|&(at, _)| cue.is_none_or(|it| it.at < at)) {
-        Some((at, change)) => Some(timed(scene, at, &format!("ended: {}", change.labels[0]))),
-        None => cue.map(|it| timed(scene, it.at, &it.words(scene))),
-    }
+    let events = [
+        ended.map(|(at, change)| (at, format!("ended: {}", change.labels[0]))),
+        cue.map(|it| (it.at, it.words(scene))),
+    ];
+    let (at, event) = events.into_iter().flatten().max_by_key(|it| it.0)?;
+    let history = scene.history().filter(|_| !scene.is_secret());
+    let recovery = history.and_then(|it| it.recovery(scene.now()));
+    Some(match recovery.filter(|&it| at < it) {
+        Some(at) => timed(scene, at, "recovered"),
+        None => timed(scene, at, &event),
+    })
 }
 
 fn timed(scene: &Scene<'_>, at: SimTime, event: &str) -> String {
-    match scene.session.clock() {
-        Clock(None) => format!("{:.1}s {event}", at.as_seconds()),
-        clock => format!("{} {event}", clock.time(at)),
-    }
+    format!("{} {event}", RunClock::of(scene.session).rounded(at))
 }
 
 /// The scenario's question, unless it would identify an incident whose name is hidden.

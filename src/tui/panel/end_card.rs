@@ -7,9 +7,10 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
-use super::before_after::{self, ROWS_MAX};
+use super::changes::{self, ROWS_MAX};
 use super::highlight;
 use crate::experiment::effects;
+use crate::tui::layout::right_of;
 use crate::tui::scene::Scene;
 use crate::tui::state::end_card::{Choice, Comparison, EndCard, Step};
 use crate::tui::state::model::Model;
@@ -20,6 +21,7 @@ use crate::tui::widget::frame::{Grid, Title, inside};
 
 /// The width of the borders and their padding.
 const AROUND_CELLS: u16 = 4;
+const FOLDED_LINES: u16 = 3;
 /// The lines that the card leaves for the header, one pane and the footer.
 const OTHER_LINES: u16 = 10;
 
@@ -28,6 +30,9 @@ pub(crate) fn height(scene: &Scene<'_>, screen: Rect) -> u16 {
     let Some(card) = scene.model.end_card() else {
         return 0;
     };
+    if card.is_folded {
+        return FOLDED_LINES;
+    }
     let theme = scene.theme();
     let width = screen.width.saturating_sub(AROUND_CELLS);
     // The tallest evidence counts, so that the panes stay still while the selection moves.
@@ -45,6 +50,9 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
         return;
     };
     let theme = scene.theme();
+    if card.is_folded {
+        return draw_folded(theme, card, outline, buffer);
+    }
     let area = inside(outline);
     Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
     (&title(scene, card, area.width)).render(outline, buffer);
@@ -65,6 +73,25 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
         if index == selected {
             highlight(buffer, theme, row);
         }
+    }
+}
+
+/// The main rows of the timeline, or else the result, above the selected choice.
+fn draw_folded(theme: &Theme, card: &EndCard, outline: Rect, buffer: &mut Buffer) {
+    let area = right_of(outline, 1);
+    let room = usize::from(FOLDED_LINES - 1);
+    let mut lines = super::timeline::lines(theme, &card.timeline, area.width, room);
+    if lines.is_empty() {
+        lines = summary(theme, card, area.width, room);
+    }
+    truncate(&mut lines, room, theme);
+    lines.resize(room, Line::default());
+    lines.push(choices(theme, card, area.width).swap_remove(card.selected));
+    for (row, line) in (0..).zip(&lines) {
+        text::put_line_cut(buffer, area, row, line, theme.glyphs.ellipsis);
+    }
+    if let Some(row) = area.rows().nth(room) {
+        highlight(buffer, theme, row);
     }
 }
 
@@ -119,8 +146,8 @@ fn summary(theme: &Theme, card: &EndCard, width: u16, most: usize) -> Vec<Line<'
 
 fn effects(theme: &Theme, comparison: &Comparison, width: u16) -> Vec<Line<'static>> {
     let effects = &comparison.effects;
-    let mut lines = before_after::lines(theme, effects::chosen(effects, ROWS_MAX), width);
-    if let Some(harm) = before_after::other_harm(theme, effects, ROWS_MAX) {
+    let mut lines = changes::lines(theme, effects::chosen(effects, ROWS_MAX), width);
+    if let Some(harm) = changes::other_harm(theme, effects, ROWS_MAX) {
         lines.extend(wrapped(&harm, theme.styles.tone.warn, width));
     }
     if lines.is_empty() {
@@ -195,6 +222,9 @@ pub(super) fn keys(model: &Model) -> Vec<(String, &'static str)> {
     ];
     if model.end_card().is_some_and(|it| it.comparison.is_some()) {
         keys.insert(2, bound(Msg::Differences, "all"));
+    }
+    if model.end_card().is_some_and(|it| it.is_folded) {
+        keys.insert(0, bound(Msg::EndCard, "whole result"));
     }
     keys.push((model.settings.keymap.label_of(&Msg::Quit), "quit"));
     keys.retain(|(key, _)| !key.is_empty());

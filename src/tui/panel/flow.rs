@@ -19,13 +19,14 @@ use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget;
 
 use super::Panel;
-use super::fill::{self, BufferPanel};
-use super::metrics::{self, Metrics};
+use super::fill::{self, Contents};
 use crate::command::screen::pane::Pane;
+use crate::compact::SortedSet;
 use crate::insight::measurement::impact::Impact;
 use crate::insight::measurement::obstacle::{Obstacle, Route, connection};
 use crate::insight::measurement::pipeline::Pipeline;
 use crate::insight::observation::names;
+use crate::sim::config::ProducerConfig;
 use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::text::number;
@@ -43,13 +44,8 @@ use rows::Row;
 
 /// A queue that has waited for this long does not come and go between two frames.
 const STANDING: SimSpan = SimSpan::from_seconds(1);
-/// From this width on, a low pane has the history beside the flow.
-const WIDTH_BESIDE: u16 = 106;
-/// From this height on, the history is below the flow at any width.
-const HEIGHT_STACKED: u16 = 22;
-/// The least height of a history below the flow, and of the flow above it.
-const HISTORY_LINES: u16 = 8;
-const FLOW_LINES: u16 = 6;
+/// The gauge and the headings.
+const HEAD_LINES: u16 = 2;
 /// This many rows come before the note gets a line.
 const ROWS_BEFORE_STATUS: u16 = 3;
 /// The most lines of the note below the rows.
@@ -74,10 +70,11 @@ const JOINT_RIGHT_END: usize = 0b0011;
 const JOINT_LEFT: usize = 0b1101;
 const JOINT_LEFT_END: usize = 0b1001;
 
-/// The buffer's gauge, the flow, and the buffer's history where there is space for it.
+/// The buffer's gauge and the flow.
 #[derive(Debug)]
 pub(super) struct FlowPane<'a> {
     scene: &'a Scene<'a>,
+    contents: Contents<'a>,
     /// `None` without a producer.
     pipeline: Option<Pipeline>,
     rows: Vec<Row>,
@@ -85,31 +82,18 @@ pub(super) struct FlowPane<'a> {
     status: Vec<Line<'static>>,
     /// The lines that are kept for the note, or else for the legend.
     status_lines: u16,
-    history: Box<dyn BufferPanel + 'a>,
-    /// The metrics table below both, if the pane is expanded. Up and Down then scroll it.
-    metrics: Option<Metrics<'a>>,
-    /// The areas of the flow and of the history, which may be empty.
-    areas: [Rect; 2],
 }
 
 impl<'a> FlowPane<'a> {
-    pub(super) fn read(
-        scene: &'a Scene<'a>,
-        area: Rect,
-        history: impl FnOnce(Rect) -> Box<dyn BufferPanel + 'a>,
-    ) -> Self {
+    pub(super) fn read(scene: &'a Scene<'a>, area: Rect) -> Self {
         let pipeline = scene.producer().map(|it| visible_pipeline(scene, it));
-        let metrics = scene.is_expanded().then(|| Metrics::read(scene));
-        let below_gauge = below(metrics::above(metrics.as_ref(), area), 1);
-        let areas = divide(below_gauge, scene.planned_partitions(None));
-
-        let height = areas[0].height.saturating_sub(1);
+        let height = area.height.saturating_sub(HEAD_LINES);
         let most = height
             .saturating_sub(ROWS_BEFORE_STATUS)
             .min(STATUS_LINES_MAX);
-        let status = pipeline.as_ref().map_or_else(Vec::new, |it| {
-            status::lines(scene, it, areas[0].width, most)
-        });
+        let status = pipeline
+            .as_ref()
+            .map_or_else(Vec::new, |it| status::lines(scene, it, area.width, most));
         let status_lines = (status.len().max(1) as u16).min(most);
         let rows = pipeline.as_ref().map_or_else(Vec::new, |it| {
             let severities = scene.settled(Part::Queues(it.view.index), rows::severities(it));
@@ -118,14 +102,31 @@ impl<'a> FlowPane<'a> {
 
         Self {
             scene,
+            contents: Contents::read(scene),
             pipeline,
             rows,
             status,
             status_lines,
-            history: history(areas[1]),
-            metrics,
-            areas,
         }
+    }
+
+    /// The lines in which every queue has a row, and the note has all of its own.
+    pub(super) fn lines(scene: &Scene<'_>) -> u16 {
+        let producer = scene
+            .producer()
+            .map(|it| &scene.config().producers[it.index()]);
+        let topics: SortedSet<_> = producer
+            .into_iter()
+            .flat_map(ProducerConfig::topics)
+            .collect();
+        let queues: usize = topics
+            .iter()
+            .map(|&it| scene.planned_partitions(Some(it)))
+            .sum();
+        let queues = u16::try_from(queues).unwrap_or(u16::MAX);
+        queues
+            .max(ROWS_BEFORE_STATUS)
+            .saturating_add(HEAD_LINES + STATUS_LINES_MAX)
     }
 }
 
@@ -151,7 +152,7 @@ pub(crate) fn visible_pipeline(scene: &Scene<'_>, producer: ProducerIndex) -> Pi
     pipeline
         .bottlenecks
         .retain(|it| it.is_flagged && is_visible(scene, it.obstacle));
-    let has_lanes = scene.shows_lanes(Pane::Fill);
+    let has_lanes = scene.shows_lanes(Pane::Fill) && !scene.is_expanded();
     for index in 0..pipeline.routes.len() {
         let route = &pipeline.routes[index];
         let is_shown = |&it: &_| is_visible(scene, it) && !(has_lanes && is_load(scene, it, route));
@@ -230,45 +231,26 @@ pub(crate) fn bottleneck(scene: &Scene<'_>) -> Option<Line<'static>> {
     status::lines(scene, &pipeline, u16::MAX, 1).pop()
 }
 
-/// The areas of a flow with up to this many queues, and of the history.
-fn divide(area: Rect, queues: usize) -> [Rect; 2] {
-    if area.width >= WIDTH_BESIDE && area.height < HEIGHT_STACKED {
-        let width = area.width / 3 * 2 + 2;
-        return [Rect { width, ..area }, right_of(area, width + 2)];
-    }
-    if area.height < FLOW_LINES + HISTORY_LINES {
-        return [area, Rect::ZERO];
-    }
-    let most = (area.height - HISTORY_LINES).min(area.height * 3 / 5);
-    let height = (queues + 3).clamp(FLOW_LINES.into(), most.into()) as u16;
-    [Rect { height, ..area }, below(area, height)]
-}
-
 impl Panel for FlowPane<'_> {
-    fn value(&self, width: u16) -> Line<'static> {
-        self.history.value(width)
+    fn value(&self, _width: u16) -> Line<'static> {
+        self.contents.value()
     }
 
     fn listing(&self) -> Listing {
-        metrics::listing(self.metrics.as_ref())
+        Listing::None
     }
 
     fn extent(&self, area: Rect) -> Extent {
-        metrics::extent(self.metrics.as_ref(), area)
+        super::whole(area)
     }
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        let first = self.scene.model.panes[Pane::Fill].scroll;
-        metrics::draw(self.metrics.as_ref(), first, area, buffer);
-        if let Some(line) = area.rows().next() {
-            self.history.draw_gauge(line, buffer);
-        }
-
+        let area = area.intersection(buffer.area);
+        self.contents.draw_gauge(area, buffer);
         if let Some(pipeline) = &self.pipeline {
-            let flow = self.areas[0].intersection(buffer.area);
+            let flow = below(area, 1);
             Picture::new(self, pipeline, flow).draw(flow, buffer);
         }
-        self.history.draw_details(self.areas[1], buffer);
     }
 }
 

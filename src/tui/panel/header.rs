@@ -1,10 +1,8 @@
-//! The dashboard's header: the scenario, any firing alert, the play state and speed and, above an
-//! expanded pane, the run's timeline.
+//! The dashboard's header: the scenario, any firing alert, the play state and the speed.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use crate::insight::observation::events::message::count;
 use crate::insight::verdict::expect::judge::Outcome;
@@ -13,7 +11,6 @@ use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::layout::right_of;
 use crate::tui::panel::expectations::verdict;
-use crate::tui::panel::lanes::summary::clock;
 use crate::tui::panel::playbook;
 use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
@@ -21,9 +18,7 @@ use crate::tui::state::front_end::Files;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::playback::Life;
-use crate::tui::state::zoom::TimeWindow;
 use crate::tui::style::text;
-use crate::tui::widget::timeline::Timeline;
 
 /// In a narrower header, an alarm or a lesson's result displaces the actual speed and the seed.
 const WIDE_CELLS_MIN: u16 = 100;
@@ -288,9 +283,6 @@ pub(crate) fn draw(scene: &Scene<'_>, header: Rect, buffer: &mut Buffer) {
         let title = text::fit(&title, title_area.width, theme.glyphs.ellipsis);
         text::put(buffer, title_area, (0, 0), &title, theme.styles.text.plain);
     }
-    if area.height >= 2 {
-        draw_timeline(scene, area, timeline_area(scene, header), buffer);
-    }
 }
 
 /// The scenario's title, or `rehearsal` while that would reveal the cause.
@@ -303,34 +295,4 @@ fn title<'a>(scene: &Scene<'a>) -> &'a str {
     } else {
         &scenario.title
     }
-}
-
-/// The timeline, between its two labels.
-pub(crate) fn timeline_area(scene: &Scene<'_>, header: Rect) -> Rect {
-    let beside = text::width(&clock(scene, scene.session.end())) + 2;
-    Rect {
-        x: header.x + beside.min(header.width),
-        y: header.y + 1,
-        width: header.width.saturating_sub(2 * beside),
-        height: 1,
-    }
-}
-
-fn draw_timeline(scene: &Scene<'_>, area: Rect, line: Rect, buffer: &mut Buffer) {
-    let styles = scene.theme().styles;
-    let end = clock(scene, scene.session.end());
-    let now = format!("{:>1$}", clock(scene, scene.now()), end.len());
-    text::put(buffer, area, (0, 1), &now, styles.text.strong);
-    text::put_right(buffer, area, 1, &end, styles.text.dim);
-    let timeline = Timeline {
-        theme: scene.theme(),
-        window: TimeWindow {
-            from: SimTime::ZERO,
-            to: scene.session.end(),
-        },
-        now: scene.now(),
-        furthest: scene.session.furthest(),
-        marks: &scene.marks,
-    };
-    (&timeline).render(line, buffer);
 }

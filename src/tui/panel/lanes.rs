@@ -6,6 +6,7 @@
 //! - A frame depends only on the run's time. Nothing is held over from earlier frames.
 
 pub(crate) mod buffer;
+mod detailed;
 mod faults;
 pub(super) mod fleet;
 pub(super) mod latency;
@@ -31,11 +32,13 @@ use crate::tui::scene::Scene;
 use crate::tui::state::listing::Listing;
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::scroll::Extent;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::chart::TimeAxis;
 use crate::tui::widget::frame::inside;
 use crate::tui::widget::lane::{Bars, Columns, Scale, appearance};
+use crate::tui::widget::time_axis::TimeAxis;
+pub(super) use detailed::Detailed;
 pub(crate) use faults::overlaps;
 pub(crate) use pairs::differences;
 
@@ -43,6 +46,8 @@ pub(crate) use pairs::differences;
 pub(super) const LABEL_CELLS: usize = 9;
 /// The cells of a paired lane that name its run.
 const RUN_NAME_CELLS: u16 = " before".len() as u16;
+/// From this height on, the middle of a scale has a label too.
+const LABELLED_MIDDLE_ROWS: u16 = 5;
 /// The index into `Glyphs::joints` of a vertical line.
 const JOINT_VERTICAL: usize = 0b0101;
 
@@ -55,6 +60,7 @@ pub(super) enum Plot {
 }
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Lane {
     /// It identifies the lane in another run.
     pub(super) label: String,
@@ -62,6 +68,8 @@ pub(super) struct Lane {
     pub(super) text: Vec<Line<'static>>,
     /// Replaces a text of several lines in a lane of one row.
     pub(super) brief: Option<Line<'static>>,
+    /// Whether `brief` has replaced the text.
+    pub(super) is_abridged: bool,
     /// Whether the text is a list, which begins in the first row.
     pub(super) is_list: bool,
     /// The outcome of the run so far, which replaces the text beside another run.
@@ -69,6 +77,8 @@ pub(super) struct Lane {
     /// Whether it is the first to be paired with the lane of another run.
     pub(super) is_outcome: bool,
     pub(super) plot: Plot,
+    /// Writes a value of its scale, which an expanded pane labels.
+    pub(super) unit: Option<fn(f64) -> String>,
     /// Its share of the spare rows.
     pub(super) weight: u16,
     /// The rows that it needs, and later those that it has.
@@ -82,13 +92,35 @@ impl Lane {
             label: label.into(),
             text,
             brief: None,
+            is_abridged: false,
             is_list: false,
             result: None,
             is_outcome: false,
             plot,
+            unit: None,
             weight: 1,
             height: 1,
             key: None,
+        }
+    }
+
+    pub(super) fn with_unit(self, unit: fn(f64) -> String) -> Self {
+        Self {
+            unit: Some(unit),
+            ..self
+        }
+    }
+
+    /// Labels the top and the middle of its scale, in the free rows above its text.
+    fn draw_scale(&self, theme: &Theme, free: Rect, buffer: &mut Buffer) {
+        let (Plot::Bars(bars), Some(unit)) = (&self.plot, self.unit) else {
+            return;
+        };
+        let middle = (self.height / 2, 0.5);
+        let middle = Some(middle).filter(|_| LABELLED_MIDDLE_ROWS <= self.height);
+        for (row, share) in [(0, 1.0)].into_iter().chain(middle) {
+            let label = unit(bars.scale.value_at(share));
+            text::put_right(buffer, free, row, &label, theme.styles.chart.axis);
         }
     }
 
@@ -180,6 +212,7 @@ impl<'a> LanePane<'a> {
         for lane in &mut content.all {
             if let Some(brief) = lane.brief.take_if(|_| lane.text.len() > lane.height.into()) {
                 lane.text = vec![brief];
+                lane.is_abridged = true;
             }
         }
         Self {
@@ -246,7 +279,7 @@ pub(super) fn is_off_axis(scene: &Scene<'_>, area: Rect) -> bool {
 
 /// Lanes that cannot share the summary's time axis have their own, in their first row.
 fn axis_rows(scene: &Scene<'_>, area: Rect) -> u16 {
-    (scene.is_expanded() || is_off_axis(scene, area)).into()
+    is_off_axis(scene, area).into()
 }
 
 /// Draws the ticks over a line.
@@ -254,7 +287,7 @@ fn draw_axis(scene: &Scene<'_>, line: Rect, buffer: &mut Buffer) {
     let time_axis = TimeAxis {
         theme: scene.theme(),
         window: scene.window(),
-        clock: scene.session.clock(),
+        clock: RunClock::of(scene.session),
         marks: &[],
     };
     time_axis.draw_on_border(line, buffer);
@@ -262,8 +295,7 @@ fn draw_axis(scene: &Scene<'_>, line: Rect, buffer: &mut Buffer) {
 
 /// A time as the axis would label it.
 fn moment(scene: &Scene<'_>, at: SimTime) -> String {
-    let rounded = SimTime::from_millis(at.as_millis() / 100 * 100);
-    scene.session.clock().short_time(rounded)
+    RunClock::of(scene.session).rounded(at)
 }
 
 /// Gives all bars one linear scale, and returns its top. `top` is given the highest value.
@@ -356,6 +388,17 @@ impl Panel for LanePane<'_> {
                 }
                 _ => 0,
             };
+            if self.scene.is_expanded() {
+                let height = first.min(text_area.height);
+                lane.draw_scale(
+                    theme,
+                    Rect {
+                        height,
+                        ..text_area
+                    },
+                    buffer,
+                );
+            }
             let text_area = below(text_area, first);
             for (row, line) in (0..).zip(&lane.text) {
                 text::put_line_cut(buffer, text_area, row, line, theme.glyphs.ellipsis);

@@ -5,18 +5,14 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use crate::command::screen::pane::Pane;
-use crate::command::screen::view::View;
 use crate::insight::observation::metrics::registry::Scope;
 use crate::insight::observation::metrics::sampler::reported;
 use crate::insight::observation::metrics::subject::Subject;
 use crate::insight::observation::names;
 use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::panel::{list, whole};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
-use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -65,12 +61,6 @@ impl<'a> Metrics<'a> {
         }
     }
 
-    /// The table of an expanded buffer pane, unless the flow view around it draws that.
-    pub(super) fn if_shown(scene: &'a Scene<'a>) -> Option<Self> {
-        let is_shown = scene.is_expanded() && scene.pane_view(Pane::Fill) != View::Flow;
-        is_shown.then(|| Self::read(scene))
-    }
-
     /// The table's sortable columns.
     pub(crate) fn listing() -> Listing {
         Listing::table(&SORT_KEYS)
@@ -115,37 +105,6 @@ impl<'a> Metrics<'a> {
             text::put_right(buffer, cell_area, 0, &formatted(*value, *unit), style);
         }
     }
-}
-
-/// The listing of a buffer pane, which has the metrics only while it is expanded.
-pub(super) fn listing(metrics: Option<&Metrics<'_>>) -> Listing {
-    metrics.map_or(Listing::None, |_| Metrics::listing())
-}
-
-/// The extent of a buffer pane. The metrics take its lower half.
-pub(super) fn extent(metrics: Option<&Metrics<'_>>, area: Rect) -> Extent {
-    let visible = area.height.saturating_sub(area.height / 2 + 1);
-    metrics.map_or(whole(area), |it| list(it.lines(area.width), visible))
-}
-
-/// Draws the metrics of a buffer pane from line `first` on, and returns the area above them.
-pub(super) fn draw(
-    metrics: Option<&Metrics<'_>>,
-    first: u16,
-    area: Rect,
-    buffer: &mut Buffer,
-) -> Rect {
-    if let Some(table) = metrics {
-        let first = first.min(extent(metrics, area).scroll_max());
-        table.draw(below(area, area.height / 2 + 1), first, buffer);
-    }
-    above(metrics, area)
-}
-
-/// The part of a buffer pane that its metrics leave.
-pub(super) fn above(metrics: Option<&Metrics<'_>>, area: Rect) -> Rect {
-    let height = metrics.map_or(area.height, |_| area.height / 2);
-    Rect { height, ..area }
 }
 
 /// Whether a value is missing, or is not a ratio and rounds to zero in [`formatted`].

@@ -9,8 +9,8 @@ use crate::command::screen::pane::Pane;
 use crate::insight::observation::real_clients::{Gauge, RealClients};
 use crate::text::number;
 use crate::tui::scene::Scene;
-use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::{Bars, Scale};
+use crate::tui::widget::scale::nice_top;
 
 const ADDRESSES_SHOWN: usize = 3;
 /// The least top of the scale of a queue time, in seconds.
@@ -63,7 +63,7 @@ pub(super) fn lanes(scene: &Scene<'_>, pane: Pane, space: Space) -> Option<Lanes
     let peak = series.total().max;
     let (name, format, top): (_, fn(f64) -> String, _) = match gauge {
         Gauge::BufferFill => ("used", number::percent, 1.0),
-        Gauge::WaitRatio => ("reported", wait::axis_label, wait::top_for(peak)),
+        Gauge::WaitRatio => ("reported", number::ratio, wait::top_for(peak)),
         Gauge::EstimatedQueueTime => (
             "estimated queue time",
             number::seconds,
@@ -86,7 +86,7 @@ pub(super) fn lanes(scene: &Scene<'_>, pane: Pane, space: Space) -> Option<Lanes
     let values = space.columns.values(series, |it| it.max);
     let bars = Bars::new(theme, values, Scale::Linear(top));
     Some(Lanes {
-        all: vec![Lane::new(name, vec![value], Plot::Bars(bars))],
+        all: vec![Lane::new(name, vec![value], Plot::Bars(bars)).with_unit(format)],
         values: vec![with_scale, title],
         ..Lanes::default()
     })

@@ -17,7 +17,7 @@ use crate::insight::observation::metrics::{
 };
 use crate::insight::observation::names;
 use crate::tui::scene::Scene;
-use crate::tui::widget::chart::nice_top;
+use crate::tui::widget::scale::nice_top;
 
 /// A narrower pane has no room for a history.
 const WIDTH_MIN: u16 = 60;
@@ -116,7 +116,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
     };
     match (pane, scene.producer()) {
         // The summary has the throughput and the unread records.
-        (Pane::Partitions | Pane::Markers | Pane::Ledger, _) if !scene.summary().is_empty() => {}
+        (Pane::Partitions | Pane::Markers | Pane::Ledger, _) if !scene.is_expanded() => {}
         (Pane::Partitions, _) => {
             for topic in config.topic_indices() {
                 let metric = Metric::topic(topic, TopicMetric::RecordsInRate);

@@ -2,11 +2,11 @@
 
 use ratatui::layout::Rect;
 
-use super::lanes::{self, Lanes, Space, buffer, fleet, latency};
+use super::lanes::{self, Detailed, Lanes, Space, buffer, fleet, latency};
 use super::{
     Selectable, activity, board, cluster, consumers, events, expectations, fill, flow, ledger,
-    logs, markers, overview, partition_log, partitions, playbook, producers, queue, room, runbook,
-    trend, wait, warnings, with_rows, without_rows,
+    logs, markers, overview, partition_log, partitions, playbook, producers, runbook, trend, wait,
+    warnings, with_rows, without_rows,
 };
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
@@ -40,6 +40,9 @@ enum Reader {
     Lanes(ReadLanes),
     /// Lanes while the condition holds, and otherwise the panel.
     LanesIf(Condition, ReadLanes, ReadPanel),
+    /// Lanes, with the panel below them while they are expanded. The function gives the lines that
+    /// the panel can fill. Plain mode has only the panel.
+    Detailed(ReadLanes, ReadPanel, fn(&Scene<'_>) -> u16),
     /// The pane's table of the operator's board, as lanes unless it is expanded or sorted.
     Board(ReadLanes),
 }
@@ -63,8 +66,8 @@ static VIEWS: &[Entry] = views! {
     Fill Producers Pane::Fill.name(), "Producers" if has_fleet_lanes => AsLanes(fleet::read);
     Fill Flow Pane::Fill.name(), "Fill" if |it| !it.is_rdkafka() => FLOW;
     Fill Flow QUEUE, "Fill" if |it| it.is_rdkafka() => FLOW;
-    Fill Standard Pane::Fill.name(), "Fill" if |it| !it.is_rdkafka() => BUFFER;
-    Fill Standard QUEUE, "Fill" if |it| it.is_rdkafka() => BUFFER;
+    Fill Standard Pane::Fill.name(), "Fill" if |it| has_details(it) && !it.is_rdkafka() => BUFFER;
+    Fill Standard QUEUE, "Fill" if |it| has_details(it) && it.is_rdkafka() => BUFFER;
     Fill Producers Pane::Fill.name(), "Producers" if |it| !has_fleet_lanes(it) && lists_buffers(it)
         => AsLanes(fleet::read);
 
@@ -133,31 +136,21 @@ static ON_CALL_VIEWS: &[Entry] = views! {
 
 const QUEUE: &str = "Queue: messages, bytes";
 
-const FLOW: Reader = LanesIf(has_buffer_lanes, buffer::fill, |scene, area| {
-    without_rows(flow::FlowPane::read(scene, area, |area| {
-        read_buffer(scene, area)
-    }))
-});
-#[expect(
-    clippy::redundant_closure_for_method_calls,
-    reason = "the method is not generic over the scene's lifetime"
-)]
-const BUFFER: Reader = LanesIf(
-    |it| it.is_real_producer(),
+const FLOW: Reader = Reader::Detailed(
     buffer::fill,
-    |scene, area| (read_buffer(scene, area), Vec::new()),
+    |scene, area| without_rows(flow::FlowPane::read(scene, area)),
+    flow::FlowPane::lines,
 );
-const WAIT: Reader = LanesIf(has_buffer_lanes, buffer::wait, |scene, area| {
-    if scene.is_rdkafka() {
-        without_rows(room::Room::read(
-            scene,
-            scene.queue().unwrap_or_default(),
-            area,
-        ))
-    } else {
-        without_rows(wait::Wait::read(scene, area))
-    }
-});
+const BUFFER: Reader = Reader::Detailed(
+    buffer::fill,
+    |scene, area| without_rows(fill::Details::read(scene, area)),
+    |_| u16::MAX,
+);
+const WAIT: Reader = Reader::Detailed(
+    buffer::wait,
+    |scene, area| without_rows(wait::read(scene, area)),
+    wait::lines,
+);
 const PARTITIONS: Reader = LanesIf(has_load_lanes, partitions::lanes::read, |scene, area| {
     with_rows(partitions::Partitions::read(scene, area))
 });
@@ -176,18 +169,6 @@ const LOGS: Reader = AsPanel(|scene, area| without_rows(logs::LogsPane::read(sce
 const RUNBOOK: Reader = AsPanel(|scene, area| with_rows(runbook::read(scene, area)));
 const PRODUCERS: Reader = AsPanel(|scene, area| with_rows(producers::read(scene, area)));
 const PLAYBOOK: Reader = AsPanel(|scene, area| without_rows(playbook::read(scene, area)));
-
-fn read_buffer<'a>(scene: &'a Scene<'a>, area: Rect) -> Box<dyn fill::BufferPanel + 'a> {
-    if scene.is_rdkafka() {
-        Box::new(queue::Queue::read(
-            scene,
-            scene.queue().unwrap_or_default(),
-            area,
-        ))
-    } else {
-        Box::new(fill::Fill::read(scene, area))
-    }
-}
 
 const fn always(_: &Scene<'_>) -> bool {
     true
@@ -211,8 +192,9 @@ fn has_row_lanes(scene: &Scene<'_>, pane: Pane) -> bool {
     is_compact(scene) && scene.model.panes[pane].order == Order::default()
 }
 
-fn has_buffer_lanes(scene: &Scene<'_>) -> bool {
-    is_compact(scene) || scene.is_real_producer()
+/// Nothing is known about the inside of a real client.
+fn has_details(scene: &Scene<'_>) -> bool {
+    !is_compact(scene) && !scene.is_real_producer()
 }
 
 /// A lesson that compares topics needs their bytes, and how their producers differ.
@@ -305,6 +287,9 @@ impl<'a> Scene<'a> {
             AsPanel(_) => None,
             AsLanes(read) => Some(read),
             LanesIf(holds, read, _) => holds(self).then_some(read),
+            Reader::Detailed(read, ..) => {
+                (!has_details(self) || !self.model.is_plain_mode()).then_some(read)
+            }
             Reader::Board(read) => has_row_lanes(self, pane).then_some(read),
         }
     }
@@ -316,6 +301,16 @@ impl<'a> Scene<'a> {
             LanesIf(holds, read, _) if holds(self) => as_lanes(read),
             AsPanel(read) | LanesIf(_, _, read) => read(self, area),
             AsLanes(read) => as_lanes(read),
+            Reader::Detailed(read, ..) if !has_details(self) => as_lanes(read),
+            Reader::Detailed(_, details, _) if self.model.is_plain_mode() => details(self, area),
+            Reader::Detailed(read, details, lines) => {
+                let areas = Detailed::divide(area, lines(self));
+                without_rows(Detailed {
+                    lanes: lanes::read(self, pane, areas[0], read).0,
+                    details: details(self, areas[1]).0,
+                    areas,
+                })
+            }
             Reader::Board(read) if has_row_lanes(self, pane) => as_lanes(read),
             Reader::Board(read) => {
                 board::read(self, pane, area).map_or_else(|| as_lanes(read), without_rows)

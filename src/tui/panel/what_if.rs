@@ -1,9 +1,9 @@
-//! The band below the panes that compares a what-if with the previous run.
+//! The band below the panes that compares a what-if with the previous run, or a fork's branches.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
-use super::before_after::{self, ROWS_MAX};
+use super::changes::{self, ROWS_MAX};
 use crate::experiment::effects::{self, Aim, MeasuredChange};
 use crate::insight::observation::monitor::and_more;
 use crate::insight::verdict::caveat::Caveat;
@@ -27,13 +27,13 @@ pub(crate) fn height(screen: Rect) -> u16 {
     1 + (screen.height / SCREEN_ROWS).min(ROWS_MAX as u16)
 }
 
-/// A heading and the table; empty without a what-if.
+/// A heading and the table.
 pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
-    let Some(what_if) = scene.model.what_if.as_ref().filter(|_| !area.is_empty()) else {
+    if area.is_empty() {
         return Vec::new();
-    };
+    }
     let theme = scene.theme();
-    if let Some(replay) = what_if.replay {
+    if let Some(replay) = scene.model.what_if.as_ref().and_then(|it| it.replay) {
         let remark = theme.dim(format!("replaying to {}", replay.to));
         return vec![heading(scene, vec![remark], area.width)];
     }
@@ -49,7 +49,7 @@ pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
     };
     let effects = scene.hold(Part::Comparison, state);
     let chosen = effects::chosen(&effects, rows);
-    let harm = before_after::other_harm(theme, &effects, rows);
+    let harm = changes::other_harm(theme, &effects, rows);
     let mut remarks = Vec::from_iter(harm.map(|it| Span::styled(it, theme.styles.tone.warn)));
     remarks.extend(self::remarks(scene, &effects));
     let key = scene.model.settings.keymap.label_of(&Msg::Differences);
@@ -57,7 +57,7 @@ pub(crate) fn lines(scene: &Scene<'_>, area: Rect) -> Vec<Line<'static>> {
         remarks.push(theme.dim(format!("{key} lists all")));
     }
     let mut lines = vec![heading(scene, remarks, area.width)];
-    lines.extend(before_after::lines(theme, chosen, area.width));
+    lines.extend(changes::lines(theme, chosen, area.width));
     lines
 }
 
@@ -70,29 +70,27 @@ pub(crate) fn text(scene: &Scene<'_>) -> String {
     heading(scene, remarks, u16::MAX).to_string()
 }
 
-/// The table of all differences that the card or the band has; `None` without a what-if.
+/// The table of all differences that the card or the band has; `None` without another run.
 pub(crate) fn sheet(scene: &Scene<'_>) -> Option<String> {
-    scene.previous().filter(|_| !scene.model.is_replaying())?;
+    scene.compared().filter(|_| !scene.model.is_replaying())?;
     let card = scene.model.end_card().and_then(|it| it.comparison.as_ref());
     let effects = card.map_or_else(|| so_far(scene), |it| it.effects.clone());
-    let mut lines = before_after::lines(scene.theme(), &effects, SHEET_CELLS);
+    let mut lines = changes::lines(scene.theme(), &effects, SHEET_CELLS);
     lines.extend(remarks(scene, &effects).into_iter().map(Line::from));
     Some(lines.iter().map(|it| it.to_string() + "\n").collect())
 }
 
 fn so_far(scene: &Scene<'_>) -> Vec<MeasuredChange> {
-    let what_if = scene.model.what_if.as_ref();
-    what_if
-        .zip(scene.previous())
-        .map_or_else(Vec::new, |(what_if, before)| {
-            // The end shows the same rows, whenever the what-if began.
-            let at_end = before.is_over().then(|| before.problems());
-            let aim = Aim {
-                promised: None,
-                problems: at_end.as_ref().unwrap_or(&what_if.problems),
-            };
-            effects::between([before, scene.session], aim)
-        })
+    scene.compared().map_or_else(Vec::new, |runs| {
+        // The end shows the same rows, whenever the what-if began.
+        let at_end = runs[0].is_over().then(|| runs[0].problems());
+        let known = scene.model.what_if.as_ref().map(|it| &it.problems);
+        let aim = Aim {
+            promised: None,
+            problems: at_end.as_ref().or(known).map_or(&[], |it| it),
+        };
+        effects::between(runs, aim)
+    })
 }
 
 /// The what-if's label, which is cut before the remarks are.
@@ -100,10 +98,11 @@ fn heading(scene: &Scene<'_>, remarks: Vec<Span<'static>>, width: u16) -> Line<'
     let theme = scene.theme();
     let reserved: usize = remarks.iter().map(|it| GAP.len() + it.width()).sum();
     let cells = width.saturating_sub(reserved as u16).max(LABEL_CELLS_MIN);
-    let label = scene
-        .session
-        .what_if_label(scene.previous())
-        .unwrap_or_default();
+    let label = match scene.branch {
+        Some(_) => Some(format!("A {} B", theme.glyphs.arrow)),
+        None => scene.session.what_if_label(scene.previous()),
+    };
+    let label = label.unwrap_or_default();
     let label = text::fit(&text::visible(&label), cells, theme.glyphs.ellipsis).into_owned();
     let mut line = Line::from(Span::styled(label, theme.styles.text.accent));
     line.extend(remarks.into_iter().flat_map(|it| [Span::raw(GAP), it]));
@@ -112,10 +111,9 @@ fn heading(scene: &Scene<'_>, remarks: Vec<Span<'static>>, width: u16) -> Line<'
 
 /// What the table does not say, the most important first.
 fn remarks(scene: &Scene<'_>, effects: &[MeasuredChange]) -> Vec<Span<'static>> {
-    let Some(before) = scene.previous() else {
+    let Some([before, after]) = scene.compared() else {
         return Vec::new();
     };
-    let after = scene.session;
     let theme = scene.theme();
     let warn = |text: String| Span::styled(text, theme.styles.tone.warn);
     let is_uncertain = [before, after]
@@ -173,7 +171,7 @@ pub(crate) fn lesson_outcome(session: &Session, theme: &Theme) -> Option<String>
     let chosen = effects::chosen(&effects, ROWS_MAX).iter();
     let effects = chosen
         .map(|it| it.text(theme.glyphs.arrow))
-        .chain(before_after::other_harm(theme, &effects, ROWS_MAX));
+        .chain(changes::other_harm(theme, &effects, ROWS_MAX));
     let effects: Vec<_> = effects.chain(command_caveat([before, session])).collect();
     (!effects.is_empty()).then(|| format!("{label}: {}", effects.join(", ")))
 }

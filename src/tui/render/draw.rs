@@ -16,7 +16,6 @@ use crate::command::screen::Branch;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::layout::{self, Slot};
-use crate::tui::panel::difference::Difference;
 use crate::tui::panel::footer::Footer;
 use crate::tui::panel::{self, caption, header};
 use crate::tui::render::plan::Plan;
@@ -72,11 +71,9 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
         doubled.map_or(Rect::ZERO, |it| it.outline),
     ];
     draw_slots(buffer, &dashboard.slots, &others, focused, scene);
-    if !summary.is_empty() {
-        panel::lanes::summary::draw(scene, summary, buffer);
-    }
+    let cost = (!summary.is_empty()).then(|| panel::lanes::summary::draw(scene, summary, buffer));
     if plan.console.is_empty() {
-        slot::draw_bottom(buffer, &dashboard.slots, scene);
+        slot::draw_bottom(buffer, &dashboard.slots, cost.flatten(), scene);
     }
     match (&other, doubled) {
         (Some(other), Some(doubled)) => slot::draw(buffer, doubled, other),
@@ -87,9 +84,6 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
         (None, _) => {}
     }
     console::draw(buffer, plan.console, scene.model);
-    if let Some(difference) = Difference::read(scene) {
-        (&difference).render(plan.difference, buffer);
-    }
     let band = layout::right_of(plan.difference, 1);
     for (row, line) in (0..).zip(panel::what_if::lines(scene, band)) {
         text::put_line_cut(buffer, band, row, &line, scene.theme().glyphs.ellipsis);
@@ -174,7 +168,7 @@ pub fn measure(model: &mut Model, branches: Branches<'_>, area: Rect) {
     let plan = Plan::of(area, &scene);
     let overlay = Overlay::read(&scene, plan.dashboard.body);
     let focused = plan.focused(model).map(|slot| {
-        let content = slot::content_area(&scene, slot);
+        let content = inside(slot.outline);
         let (panel, rows) = panel::read_rows(&scene, model.panes.focus, content);
         (panel.extent(content), panel.listing(), rows)
     });

@@ -13,12 +13,14 @@ use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
 use crate::tui::layout::overview::{self, Usage};
 use crate::tui::layout::{self, Dashboard, Slot, Wants};
-use crate::tui::panel::{caption, difference, end_card, lesson, timeline, what_if};
+use crate::tui::panel::{caption, end_card, lesson, timeline, what_if};
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 
 /// From this width on, there are two panes side by side.
 const WIDTH_PANES: u16 = 100;
+/// The time axis and the lane of faults, above an expanded pane.
+const AXIS_LINES: u16 = 2;
 /// The lines of a producer's controls, which take the place of the captions.
 const TUNER_LINES: u16 = 2;
 
@@ -50,22 +52,13 @@ impl Plan {
 
         // The end card takes the place of the captions and of the what-if's table.
         let card = end_card::height(scene, area);
-        let what_if = u16::from(model.what_if.is_some() && card == 0) * what_if::height(area);
-        let differences = model
-            .fork
-            .map_or(what_if, |_| difference::lines(area.height));
+        let is_compared = (model.what_if.is_some() || model.fork.is_some()) && card == 0;
+        let differences = u16::from(is_compared) * what_if::height(area);
         let task = lesson::band(scene, area.width.saturating_sub(1)).len() as u16;
         let has_free_line = differences + task == 0 && !usage.content.has_playbook;
         let captions = match scene.demo() {
             Some(demo) => demo.caption_lines,
             None => band_lines(scene, area, card, has_free_line),
-        };
-
-        // The summary's time axis takes the place of the timeline.
-        let header = if scene.is_expanded() {
-            layout::HEADER_LINES
-        } else {
-            1
         };
 
         let upper = Rect {
@@ -75,7 +68,7 @@ impl Plan {
             ..area
         };
         let mut console = Rect::ZERO;
-        let mut dashboard = layout::with_header(upper, header, |body| {
+        let mut dashboard = layout::with_header(upper, |body| {
             let panes;
             [panes, console] = layout::with_console(body, console_lines(model, body.height));
             shown(scene, panes, wants)
@@ -127,6 +120,7 @@ impl Plan {
 
     fn with_branches(mut self, model: &Model, focus: Branch) -> Self {
         let [body, _] = layout::with_console(self.dashboard.body, self.console.height);
+        let body = layout::below(body, AXIS_LINES + 1);
         if body.width < WIDTH_PANES {
             return self;
         }
@@ -197,7 +191,7 @@ fn shown(scene: &Scene<'_>, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<S
     let model = scene.model;
     match scene.rows() {
         _ if body.is_empty() => Vec::new(),
-        _ if scene.is_expanded() => expanded(model, body),
+        _ if scene.is_expanded() => expanded(model, layout::below(body, AXIS_LINES)),
         _ if model.is_on_call() => layout::on_call::slots(body, model.settings.preset, usage),
         Some(rows) => overview::own_slots(body, rows, wants, usage),
         None => overview::slots(body, wants, usage),

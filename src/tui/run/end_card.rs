@@ -67,14 +67,16 @@ pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
     })
 }
 
-/// Opens the card of a run that is over.
-pub(super) fn open(run: &mut Run) -> Msg {
+/// Opens the card of a run that is over. One that `is_unasked` is folded, unless it ends a lesson or
+/// a comparison.
+pub(super) fn open(run: &mut Run, is_unasked: bool) -> Msg {
     let baseline = run.baseline();
     let mut card = of_lesson(baseline, &run.model.theme).unwrap_or_else(|| of_diagnosis(baseline));
     card.text.extend(uncertainty(baseline));
     let next = baseline.lesson().next.as_deref();
     card.choices.push(leaving(next));
     let comparison = compare(run, &card.choices);
+    card.is_folded = is_unasked && comparison.is_none() && baseline.insight().gauges.is_empty();
     run.send(CardMsg::Show(Box::new(card)));
     CardMsg::Compared(comparison).into()
 }
@@ -86,6 +88,7 @@ fn card(headline: String, text: Vec<String>, choices: Vec<Choice>) -> EndCard {
         timeline: Timeline::default(),
         choices,
         selected: 0,
+        is_folded: false,
         is_trying: false,
         comparison: None,
     }
@@ -266,7 +269,7 @@ pub(super) fn settle(run: &mut Run) {
     let is_over = run.model.playback.life == Life::Over;
     match &run.model.end_card {
         CardState::Wanted if is_over => {
-            let compared = open(run);
+            let compared = open(run, false);
             run.send(compared);
         }
         CardState::Open(card) if card.is_trying && is_over => {

@@ -50,7 +50,7 @@ impl Run {
         let scene = self.scene();
         let pane = self.model.panes.focus;
         let views: Vec<_> = scene.views(pane).collect();
-        let next = cycle(&views, &scene.pane_view(pane), 1)?;
+        let next = cycle(&views, &scene.pane_view(pane), 1).filter(|_| views.len() > 1)?;
         Some(PanesMsg::Show(pane, *next))
     }
 

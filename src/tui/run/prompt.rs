@@ -198,14 +198,16 @@ fn follow_logs(run: &mut Run, command: LogsCommand) -> String {
 /// Hands an input to the session, and returns what to show.
 fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, Problem> {
     let refusals = run.session.refusal_count();
+    let before = run.session.last_change();
     let result = run.session.command(text);
+    let dropped = super::undo::dropped(run, before.as_ref());
     // Process the command's immediate events, so that they show in a paused run too.
     move_session(run, |session| {
         let _reached = session.advance_to(session.now(), u64::MAX);
     });
     let is_watched = run.session.watch().is_some();
     let status = run.session.exit_status();
-    Ok(match (result, run.session.partial_output()) {
+    let reply = match (result, run.session.partial_output()) {
         // Left at the prompt, the input would invite repeating the commands that did run.
         (Err(_), Some(output)) => Msg::Printed(output.to_owned()),
         (Err(problem), None) if is_watched => Msg::Printed(format!("error: {problem}\n")),
@@ -226,5 +228,12 @@ fn run_in_shell(run: &mut Run, text: &str) -> Result<Msg, Problem> {
             Msg::Answered(Ok(reason.map_or(text, |it| format!("no effect: {it}"))))
         }
         (Ok(output), _) => Msg::Printed(output),
+    };
+    Ok(match (reply, dropped) {
+        (Msg::Printed(output), Some(note)) if !output.is_empty() => {
+            Msg::Printed(format!("{}\n\nnote: {note}\n", output.trim_end()))
+        }
+        (_, Some(note)) => Msg::Answered(Ok(note)),
+        (reply, None) => reply,
     })
 }

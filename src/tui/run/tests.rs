@@ -18,6 +18,9 @@ use crate::tui::state::settings::Settings;
 use crate::tui::state::sheet::Sheet;
 use crate::tui::style::text;
 
+use crate::tui::render::plan::Plan;
+use crate::tui::state::msg::parts::CardMsg;
+
 const AREA: Rect = Rect::new(0, 0, 120, 36);
 
 fn open(source: Source) -> Run {
@@ -174,4 +177,98 @@ fn output_opens_a_sheet_even_without_a_line_break_and_a_confirmation_does_not() 
     submit(&mut run, "broker kill 2");
     assert_eq!(run.model.layer, Layer::None);
     assert!(run.model.footer.notice.is_some());
+}
+
+#[test]
+fn undo_removes_a_whole_typed_line() {
+    let mut run = direct(2);
+    submit(&mut run, "for n in 1 2; do broker kill $n; done");
+    assert_eq!(typed(&run).len(), 2);
+    go(&mut run, 4);
+    submit(&mut run, "undo");
+    assert_eq!(run.session.digest(), direct(4).session.digest());
+}
+
+#[test]
+fn a_change_after_a_rewind_names_what_it_drops_and_undo_restores_that() {
+    let with_kill = || {
+        let mut run = direct(6);
+        submit(&mut run, "broker kill 1");
+        run
+    };
+    let mut expected = with_kill();
+    go(&mut expected, 9);
+
+    let tune = |run: &mut Run| press(run, &[Char('t'), Down, Down, Down, Right]);
+    let command = |run: &mut Run| submit(run, "broker kill 2");
+    for change in [&tune as &dyn Fn(&mut Run), &command] {
+        let mut run = with_kill();
+        submit(&mut run, "goto 3s");
+        change(&mut run);
+        let notice = format!("{:?}", run.model.footer.notice);
+        assert!(
+            notice.contains("drops the later `broker kill 1`"),
+            "{notice}"
+        );
+
+        press(&mut run, &[Char('u')]);
+        go(&mut run, 9);
+        assert_eq!(run.session.digest(), expected.session.digest());
+    }
+}
+
+#[test]
+fn undo_removes_what_ifs_and_commands_in_reverse_order() {
+    let changes = [
+        "what-if linger.ms=50",
+        "broker kill 2",
+        "what-if acks=1 enable.idempotence=false",
+        "what-if batch.size=999",
+    ];
+    let mut run = direct(2);
+    let mut digests = Vec::new();
+    for change in changes {
+        digests.push(run.session.digest());
+        submit(&mut run, change);
+    }
+    while let Some(digest) = digests.pop() {
+        assert_ne!(run.session.digest(), digest);
+        submit(&mut run, "undo");
+        assert_eq!(run.session.digest(), digest, "{}", changes[digests.len()]);
+    }
+    assert!(run.model.what_if.is_none() && run.other.is_none());
+}
+
+#[test]
+fn the_original_run_stays_after_more_what_ifs_than_are_kept() {
+    let mut run = direct(1);
+    for linger in 10..22 {
+        submit(&mut run, &format!("what-if linger.ms={linger}"));
+    }
+    while run.model.what_if.is_some() {
+        submit(&mut run, "undo");
+    }
+    assert_eq!(run.session.digest(), direct(1).session.digest());
+}
+
+#[test]
+fn the_result_has_three_lines_until_its_key_is_pressed() {
+    let scenario = "scenario.duration = '9s'
+        cluster.brokers = 1
+        topic = [{ name = 't' }]
+        producer = [{ name = 'app', load = [{ topic = 't', rate = 50 }] }]
+        timeline = [{ at = '2s', do = 'producer crash app' }]";
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("run.toml");
+    std::fs::write(&file, scenario).unwrap();
+    let mut run = open(Source::Path(file));
+    run.send(CardMsg::OpenAtEnd);
+    press(&mut run, &[KeyCode::End]);
+
+    let band = |run: &Run| Plan::of(AREA, &run.scene()).band.height;
+    assert_eq!(band(&run), 3);
+    press(&mut run, &[Char('E')]);
+    assert!(band(&run) > 3);
+    press(&mut run, &[Char('E')]);
+    assert!(run.model.end_card().is_none());
 }

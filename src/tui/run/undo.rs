@@ -1,11 +1,27 @@
 //! Undoes the user's last change on the dashboard: a typed command, or a what-if.
 
 use super::{Run, refused, seek_to, what_if};
+use crate::insight::observation::monitor::and_more;
+use crate::session::undo::TypedChange;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::msg::parts::FrontEndMsg;
 use crate::tui::state::pace::Motion;
 use crate::tui::state::playback::Life;
 use crate::tui::state::rehearsal::Rehearsing;
+
+/// Says what a change since `before` has dropped, if it has followed a rewind.
+pub(super) fn dropped(run: &Run, before: Option<&TypedChange>) -> Option<String> {
+    let change = run.session.last_change().filter(|it| Some(it) != before)?;
+    let lines: Vec<_> = change.dropped.iter().map(|it| format!("`{it}`")).collect();
+    let lines = and_more(lines.first()?, lines.len());
+    let can_undo = run.model.rehearsal.stage == Rehearsing::Not;
+    let remedy = if can_undo {
+        "; `undo` restores that"
+    } else {
+        ""
+    };
+    Some(format!("this drops the later {lines}{remedy}"))
+}
 
 /// Undoes whichever came last. A command is removed from the run's past, so the present is that of
 /// a run without it.

@@ -21,7 +21,13 @@ use crate::tui::state::msg::Msg;
 use crate::tui::state::msg::parts::{FrontEndMsg, PanesMsg, WhatIfMsg};
 use crate::tui::state::pace::Motion;
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::what_if::{Relation, Replay};
+use crate::tui::state::what_if::{self as state, Relation, Replay};
+
+/// The most what-ifs that can be undone one by one before the current one. Each holds a whole run.
+const EARLIER_MAX: usize = 8;
+
+/// A what-if that a later one has built on, with the run before it.
+pub(super) type Earlier = (state::WhatIf, Session);
 
 /// The run that a what-if changes and is compared with.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -146,10 +152,26 @@ fn show(
     if earlier.is_none_or(|it| it.relation != Relation::SameFiles)
         || (base == Base::Shown && unfinished.is_none())
     {
-        run.other = Some(shown);
+        compare_with(run, shown);
     }
     run.send(WhatIfMsg::Began(replay, Relation::SameFiles, changed));
     seek_to(run, replay.to)
+}
+
+/// Makes a run the one before the what-if that begins now, and keeps the last for an undo. Beyond
+/// the limit, the two oldest what-ifs become one, so that the original run stays.
+fn compare_with(run: &mut Run, before: Session) {
+    match run.model.what_if.clone().zip(run.other.replace(before)) {
+        Some(earlier) => run.earlier.push(earlier),
+        None => run.earlier.clear(),
+    }
+    if run.earlier.len() > EARLIER_MAX {
+        let (second, _) = run.earlier.remove(1);
+        let first = &mut run.earlier[0].0;
+        if first.relation == Relation::SameFiles || second.relation == Relation::Restructured {
+            first.relation = second.relation;
+        }
+    }
 }
 
 /// Shows the edited scenario at the present time, compared with the previous file.
@@ -162,6 +184,7 @@ pub(super) fn reload(run: &mut Run, loaded: Scenario) -> Msg {
         let mut session = run.session.reloaded(previous);
         ask_for_series(&mut session);
         let shown = std::mem::replace(&mut run.session, session);
+        run.other = None;
         follow_edit(run, &shown);
     }
     show_edited(run, run.session.reloaded(loaded), replay)
@@ -177,7 +200,7 @@ fn show_edited(run: &mut Run, mut session: Session, mut replay: Replay) -> Msg {
     };
     let before = std::mem::replace(&mut run.session, session);
     follow_edit(run, &before);
-    run.other = Some(before);
+    compare_with(run, before);
     run.send(WhatIfMsg::Began(replay, relation, None));
     seek_to(run, replay.to)
 }
@@ -242,7 +265,7 @@ pub(super) fn settle(run: &mut Run) {
 pub(super) fn list_differences(run: &Run) -> Msg {
     match panel::what_if::sheet(&run.scene()) {
         Some(text) => PanesMsg::Sheet("All differences".to_owned(), Sheet::Output(text)).into(),
-        None => refused("there is no what-if to compare"),
+        None => refused("there is no what-if or fork to compare"),
     }
 }
 
@@ -268,6 +291,11 @@ pub(super) fn undo(run: &mut Run) -> Msg {
         if is_edit {
             follow_edit(run, &shown);
         }
+    }
+    if let Some((what_if, before)) = run.earlier.pop() {
+        run.other = Some(before);
+        run.send(WhatIfMsg::Resumed(what_if));
+        fork::follow(run);
     }
     fork::branched(run, None, format!("undid {}", label.unwrap_or_default()))
 }

@@ -11,6 +11,7 @@ use super::Scene;
 use crate::command::screen::pane::Pane;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::diagnosis::statement::Statement;
+use crate::insight::measurement::history::Changing;
 use crate::insight::measurement::pipeline::Backlogs;
 use crate::session::faults::changes::Change;
 use crate::sim::time::SimSpan;
@@ -23,6 +24,7 @@ use crate::tui::state::steady::{Held, Part, State};
 pub(super) struct Shared {
     backlogs: OnceLock<Backlogs>,
     changes: OnceLock<Vec<Change>>,
+    pub(super) changing: OnceLock<Option<Changing>>,
     shows_events: OnceLock<bool>,
     summary: OnceLock<Rect>,
     speakers: Mutex<SortedMap<Statement, Pane>>,

@@ -28,6 +28,8 @@ pub(crate) struct EndCard {
     /// At least one.
     pub(crate) choices: Vec<Choice>,
     pub(crate) selected: usize,
+    /// Whether it has only three lines, so that the lanes keep their place.
+    pub(crate) is_folded: bool,
     /// Whether a what-if is replaying to the end.
     pub(crate) is_trying: bool,
     pub(crate) comparison: Option<Comparison>,

@@ -22,7 +22,7 @@ use crate::tui::state::front_end::{FrontEnd, Origin};
 use crate::tui::state::lesson::Lesson;
 use crate::tui::state::listing::Order;
 use crate::tui::state::pace::{Motion, Pace, Speed};
-use crate::tui::state::panes::{Detail, Panes, RowKey};
+use crate::tui::state::panes::{Detail, Opener, Panes, RowKey};
 use crate::tui::state::playback::{Life, Playback, TimeSource};
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::rehearsal::RehearsalState;
@@ -214,6 +214,7 @@ impl Model {
                 _ => None,
             };
             self.panes.rows.clear();
+            self.panes.opener = None;
         }
         self.panes.focus = pane;
         if pane >= Pane::Markers {
@@ -234,9 +235,29 @@ impl Model {
         }
     }
 
+    /// Opens a row of the focused pane in another, from which [`Self::go_up`] returns.
+    pub(super) fn open_in(&mut self, pane: Pane, open: impl FnOnce(&mut Self)) {
+        let opener = Opener {
+            focus: self.panes.focus,
+            detail: self.panes.detail,
+            view: self.panes[pane].view,
+        };
+        open(self);
+        self.panes.opener = (opener.focus != pane).then_some(opener);
+    }
+
     /// Returns from a drill-down to the row that opened it, or else clears the selection.
     pub(super) fn go_up(&mut self) {
         let pane = self.panes.focus;
+        if let Some(opener) = self
+            .panes
+            .opener
+            .filter(|_| self.panes.log_moves.is_empty())
+        {
+            self.panes[pane].view = opener.view;
+            self.panes.detail = opener.detail;
+            return self.focus_on(opener.focus);
+        }
         let panes = &mut self.panes;
         let parent = match pane {
             Pane::Partitions => panes

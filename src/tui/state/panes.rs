@@ -62,7 +62,18 @@ pub struct Panes {
     pub(crate) partition: Option<PartitionIndex>,
     /// What the user did to the log view of the selected partition, in order.
     pub(crate) log_moves: Vec<LogMove>,
+    /// Where Enter on a row has led away from, until the focus moves on.
+    pub(crate) opener: Option<Opener>,
     pub(crate) steady: Steady,
+}
+
+/// The screen before a row was opened in another pane.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Opener {
+    pub(super) focus: Pane,
+    pub(super) detail: Detail,
+    /// The view that the opened pane had.
+    pub(super) view: Option<View>,
 }
 
 /// The state of one pane.
@@ -196,6 +207,7 @@ impl Panes {
             logs: LogsView::default(),
             partition: None,
             log_moves: Vec::new(),
+            opener: None,
             steady: Steady::default(),
         }
     }
@@ -248,6 +260,7 @@ impl Panes {
     /// Whether `Esc` has a selection to clear or a drill-down to leave.
     pub(crate) fn can_go_up(&self) -> bool {
         self.selected.is_some()
+            || self.opener.is_some()
             || (self.focus == Pane::Partitions && self.topic.is_some())
             || (self.focus == Pane::Expectations && self.service.is_some())
     }

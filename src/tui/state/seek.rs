@@ -14,7 +14,7 @@ use crate::insight::observation::events::kind::{Severity, severity};
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::state::footer::Trouble;
-use crate::tui::widget::timeline::{Mark, MarkKind};
+use crate::tui::widget::time_axis::{Mark, MarkKind};
 
 /// The destination of a seek.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@
 use clap::ValueEnum;
 
 use crate::command::screen::preset::Preset;
-use crate::tui::style::theme::{Charset, Colors, Marker, ThemeName};
+use crate::tui::style::theme::{Charset, Colors, ThemeName};
 
 /// The value that selects detection from the terminal.
 pub(crate) const AUTO: &str = "auto";
@@ -27,11 +27,9 @@ pub enum Setting {
     Colors,
     /// Character set; auto detects it from the locale.
     Charset,
-    /// Chart drawing style.
-    Marker,
     /// Pane layout.
     Preset,
-    /// Click panes, scroll, drag the timeline; Shift selects text.
+    /// Click panes, scroll, drag along the time axis; Shift selects text.
     Mouse,
     /// Show captions and a large clock, and pause at each timeline mark.
     Presenter,
@@ -47,7 +45,6 @@ impl Setting {
             Self::Theme => words::<ThemeName>(),
             Self::Colors => or_auto(words::<Colors>()),
             Self::Charset => or_auto(words::<Charset>()),
-            Self::Marker => words::<Marker>(),
             Self::Preset => words::<Preset>(),
             Self::Mouse | Self::Presenter | Self::LeaveLastFrame => words::<Switch>(),
         }

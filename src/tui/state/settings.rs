@@ -10,7 +10,7 @@ use crate::command::screen::preset::Preset;
 use crate::tui::keys::bindings::Keymap;
 use crate::tui::state::layouts::Layouts;
 use crate::tui::state::setting::AUTO;
-use crate::tui::style::theme::{Charset, Colors, Marker, Theme, ThemeName};
+use crate::tui::style::theme::{Charset, Colors, Theme, ThemeName};
 
 pub(crate) use crate::tui::state::setting::cycle;
 pub use crate::tui::state::setting::{Setting, word};
@@ -25,8 +25,6 @@ pub struct Settings {
     pub(crate) colors: Option<Colors>,
     /// The character set; `None` follows the locale.
     pub(crate) charset: Option<Charset>,
-    /// Chart drawing style.
-    pub marker: Marker,
     /// Pane layout.
     pub preset: Preset,
     /// Whether mouse input is enabled.
@@ -57,7 +55,6 @@ impl Settings {
             theme: ThemeName::Terminal,
             colors: None,
             charset: None,
-            marker: Marker::Braille,
             preset: Preset::Overview,
             mouse: Switch::Off,
             presenter: Switch::Off,
@@ -89,7 +86,7 @@ impl Settings {
         let styles = self
             .theme
             .styles(self.colors.unwrap_or(colors), &self.styles);
-        Theme::new(&styles, self.charset.unwrap_or(charset), self.marker)
+        Theme::new(&styles, self.charset.unwrap_or(charset))
     }
 
     /// The background of a fault's band, if the terminal has a colour that is faint enough.
@@ -104,7 +101,6 @@ impl Settings {
             Setting::Theme => word(&self.theme),
             Setting::Colors => self.colors.as_ref().map_or(AUTO.to_owned(), word),
             Setting::Charset => self.charset.as_ref().map_or(AUTO.to_owned(), word),
-            Setting::Marker => word(&self.marker),
             Setting::Preset => word(&self.preset),
             Setting::Mouse => word(&self.mouse),
             Setting::Presenter => word(&self.presenter),
@@ -120,7 +116,6 @@ impl Settings {
             Setting::Colors => self.colors = Some(meant(value)?),
             Setting::Charset if value == AUTO => self.charset = None,
             Setting::Charset => self.charset = Some(meant(value)?),
-            Setting::Marker => self.marker = meant(value)?,
             Setting::Preset => self.preset = meant(value)?,
             Setting::Mouse => self.mouse = meant(value)?,
             Setting::Presenter => self.presenter = meant(value)?,

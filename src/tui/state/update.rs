@@ -67,7 +67,8 @@ pub(crate) enum Task {
     UndoWhatIf,
     ListDifferences,
     /// Describe the finished run, which may need replays.
-    OpenEndCard,
+    /// With whether nobody has asked for it.
+    OpenEndCard(bool),
     /// Begin the what-if that is selected on the end card.
     TrySuggestion,
     ReplayFromStart,

@@ -21,8 +21,7 @@ pub(crate) struct WhatIf {
 pub(crate) enum Relation {
     SameFiles,
     Edited,
-    /// Edited, with other hosts or commands. Charts cannot overlay the runs, and a command cannot
-    /// go to both.
+    /// Edited, with other hosts or commands. A command cannot go to both.
     Restructured,
 }
 

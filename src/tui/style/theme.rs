@@ -26,8 +26,6 @@ pub struct Theme {
     pub styles: Styles,
     /// The glyphs of the character set.
     pub(crate) glyphs: &'static Glyphs,
-    /// Chart drawing style.
-    pub marker: Marker,
     /// Which characters may reach the terminal.
     pub(crate) charset: Charset,
 }
@@ -72,19 +70,6 @@ pub enum Charset {
     /// UTF-8.
     Unicode,
     /// ASCII only.
-    Ascii,
-}
-
-/// Chart drawing style.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Marker {
-    /// Eight dots per cell.
-    Braille,
-    /// Half blocks and shades, for fonts without braille.
-    Block,
-    /// One dot per cell.
-    Dot,
-    /// ASCII punctuation.
     Ascii,
 }
 
@@ -150,16 +135,15 @@ impl Colors {
 }
 
 impl Theme {
-    /// A theme of these styles. The ASCII character set overrides `marker`.
-    pub const fn new(styles: &Styles, charset: Charset, marker: Marker) -> Self {
-        let (glyphs, marker) = match charset {
-            Charset::Unicode => (&glyph::UNICODE, marker),
-            Charset::Ascii => (&glyph::ASCII, Marker::Ascii),
+    /// A theme of these styles.
+    pub const fn new(styles: &Styles, charset: Charset) -> Self {
+        let glyphs = match charset {
+            Charset::Unicode => &glyph::UNICODE,
+            Charset::Ascii => &glyph::ASCII,
         };
         Self {
             styles: *styles,
             glyphs,
-            marker,
             charset,
         }
     }

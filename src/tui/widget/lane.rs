@@ -111,6 +111,15 @@ pub(crate) enum Scale {
 }
 
 impl Scale {
+    /// The value at this share of a lane's height.
+    pub(crate) fn value_at(self, share: f64) -> f64 {
+        match self {
+            Self::Linear(top) => share * top,
+            Self::Nominal(rate) => share * rate * HEADROOM,
+            Self::Logarithmic(top) => SECONDS_MIN * libm::pow(top / SECONDS_MIN, share),
+        }
+    }
+
     /// The height of a value, in `levels`. Only zero has none.
     fn level(self, value: f64, levels: u16) -> u16 {
         if value <= 0.0 {
@@ -134,6 +143,8 @@ pub(crate) struct Bars {
     pub(crate) values: Vec<Option<f64>>,
     pub(crate) impacts: Vec<Impact>,
     pub(crate) scale: Scale,
+    /// Whether each column stands out although it has no impact.
+    pub(crate) is_hot: Vec<bool>,
     /// The style of a bar without an impact.
     pub(crate) style: Style,
 }
@@ -152,6 +163,7 @@ impl Bars {
         Self {
             values,
             impacts: Vec::new(),
+            is_hot: Vec::new(),
             scale,
             style: theme.styles.buffer.ready,
         }
@@ -206,7 +218,10 @@ impl Bars {
         for (x, (column, value)) in (area.x..area.right()).zip(self.values.iter().enumerate()) {
             let impact = self.impact(column);
             let style = match appearance(theme, impact).1 {
-                _ if impact == Impact::None => normal,
+                _ if impact == Impact::None => match self.is_hot.get(column) {
+                    Some(true) => theme.styles.chart.hot,
+                    _ => normal,
+                },
                 style if has_colour => style.remove_modifier(Modifier::BOLD),
                 style => style,
             };

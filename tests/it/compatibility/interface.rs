@@ -1,7 +1,8 @@
 //! The names that users rely on still exist: subcommands, flags and their values, JSON fields, CSV
 //! columns, metrics, and the keys of scenarios and settings.
 //!
-//! `tests/fixtures/interface.txt` lists them. After a release,
+//! `tests/fixtures/interface.txt` lists them, apart from those whose removal has an upgrade step in
+//! the changelog. After a release,
 //! `KDRILL_RELEASED_BINARY=PATH cargo test --test it released_flags` writes that list again.
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Tests the dashboard's presets, chart styles, thresholds and presenter mode as text screenshots.
+//! Tests the dashboard's presets, thresholds and presenter mode as text screenshots.
 
 use clap::ValueEnum;
 use crossterm::event::KeyCode::{F, Tab};
@@ -7,11 +7,9 @@ use kdrill::command::screen::preset::Preset;
 use kdrill::tui::frontend::picker::{self, Picker};
 use kdrill::tui::state::settings::{Settings, word};
 use kdrill::tui::style::text;
-use kdrill::tui::style::theme::Marker;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use crate::support::embedded;
 use crate::support::stage::{LARGE, MEDIUM, SMALL, Stage};
 
 #[test]
@@ -74,23 +72,11 @@ fn tab_cycles_through_a_presets_panes_and_a_digit_opens_another_pane() {
 }
 
 #[test]
-fn metric_and_true_value_curves_differ_in_shape_with_every_chart_marker() {
-    for marker in [Marker::Block, Marker::Dot, Marker::Ascii] {
-        let mut settings = Settings::default();
-        settings.marker = marker;
-        let stage = Stage::of(embedded("full-buffer"), SMALL, settings)
-            .at(140.0)
-            .type_in("2e");
-        insta::assert_snapshot!(format!("marker-{}", word(&marker)), stage.text());
-    }
-}
-
-#[test]
-fn a_free_bytes_alert_draws_its_threshold_on_the_used_bytes_chart() {
+fn a_free_bytes_alert_gives_its_threshold_in_used_bytes() {
     Stage::rehearsal(MEDIUM)
         .at(10.0)
-        .type_in("1e")
-        .shows("╌╌╌ warn 24.0 MiB");
+        .type_in("1ev")
+        .shows("alert at 24.0 MiB");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Tests the dashboard's charts and transaction timeline through text screenshots.
+//! Tests the dashboard's expanded panes and transaction timeline through text screenshots.
 
 use std::process::Command;
 
@@ -56,39 +56,46 @@ fn an_open_transaction_holds_the_last_stable_offset_in_ascii() {
 }
 
 #[test]
-fn a_fault_does_not_displace_a_tick_label() {
-    // The faults at 1.2 s and 41 s fall on the labels 0s and 40s.
-    let screen = shot("zombie --at 42s --pane wait --size 80x24");
-    assert_in_order(row(&screen, "0s"), "10s 20s 30s 40s 50s");
-    let axis = screen.lines().find(|line| line.contains('└'));
-    assert_eq!(axis.map(|axis| axis.matches('▼').count()), Some(2));
+fn an_expanded_pane_has_the_axis_and_the_colours_of_the_overview() {
+    let overview = Stage::new("tour", (120, 36)).at(47.0);
+    let axis = |stage: &Stage| stage.text().lines().nth(1).map(str::to_owned);
+    // The colour of the last row of a lane, in the column of 40 s.
+    let colour = |stage: &Stage, label: &str| {
+        let x = axis(stage).and_then(|it| Some(it.split_once("┬40s")?.0.chars().count()));
+        let y = stage.text().lines().position(|it| it.contains(label));
+        let (x, y) = x.zip(y).expect("a tick and a lane");
+        stage.buffer()[(x as u16, y as u16)].fg
+    };
+    for (keys, label) in [
+        ("1e", " of 4 MiB "),
+        ("2e", "│ actual "),
+        ("2e", "│ reported "),
+    ] {
+        let expanded = Stage::new("tour", (120, 36)).at(47.0).type_in(keys);
+        assert_eq!(axis(&expanded), axis(&overview));
+        assert_eq!(
+            colour(&expanded, label),
+            colour(&overview, label),
+            "{label}"
+        );
+    }
 }
 
 #[test]
-fn both_wait_ratios_are_named_in_the_plot() {
+fn expanded_lanes_have_a_labelled_scale() {
     let screen = shot("full-buffer --at 50s --pane wait");
-    let (_, plot) = screen.split_once('┤').expect("an axis");
-    // The reported ratio lags behind, so it is the lower line.
-    assert_in_order(plot, "actual reported └");
+    assert_in_order(&screen, "1.00 0.50 actual 1.00 0.50 reported thread");
+    let screen = shot("full-buffer --at 1s --pane fill");
+    assert_in_order(&screen, "100% 50% MiB application");
 }
 
 #[test]
-fn the_accumulator_history_is_stacked_and_scaled_to_the_buffer() {
-    // The buffer is full after 7.7 s. Six rows are 48 eighths, of which the 960 KiB in flight take
-    // 48 × 0.94 / 32 = 1.4.
-    let screen = shot("full-buffer --at 20s --pane fill --size 200x55");
-    assert_in_order(&screen, "32.0 MiB┤ ▓▓▓▓ 0┤ ▁▁▁▁ └");
-    assert!(shot("full-buffer --at 1s --pane fill").contains("32.0 MiB┤"));
-}
-
-#[test]
-fn a_producer_without_a_client_keeps_its_axes() {
-    for (pane, top) in [("fill", "32.0 MiB┤"), ("wait", "1.00┤")] {
+fn a_producer_without_a_client_says_so_in_both_panes() {
+    for pane in ["fill", "wait"] {
         let screen = shot(&format!(
             "full-buffer --set producer.trips.start=5s --at 1s --pane {pane}"
         ));
         assert!(screen.contains("not started"), "{screen}");
-        assert!(screen.contains(top), "{screen}");
     }
 }
 

@@ -144,8 +144,9 @@ fn commands_reach_both_runs_and_survive_rewinding_saving_and_undoing() {
         digest("full-buffer", &[], &commands, 9.0)
     );
 
-    // The kill came after the what-if, so it is undone first.
+    // The kills came after the what-if, so they are undone first. The second had dropped the first.
     let stage = stage.type_in("u").shows("undid `broker kill 2`");
+    let stage = stage.type_in("u").shows("undid `broker kill 1`");
     let stage = stage.type_in("u").shows("undid what if");
     assert_eq!(
         stage.run.session.digest(),
@@ -358,11 +359,12 @@ fn what_ifs_add_up_and_the_header_names_them_with_their_producers() {
     let stage = stage
         .shows("what if quiet-* linger.ms=50; quiet-* batch.size=1024")
         .type_in("u");
-    let stage = stage
+    let stage = stage.shows("what if quiet-* linger.ms=50").type_in("u");
+    assert!(stage.run.other.is_none());
+    stage
         .type_in("u")
-        .shows("restarts without what-ifs")
-        .lacks("batch.size");
-    stage.shows("what if quiet-* linger.ms=50");
+        .shows("no change to undo")
+        .lacks("linger.ms");
 }
 
 #[test]

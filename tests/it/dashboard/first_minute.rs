@@ -80,7 +80,7 @@ fn a_changed_run_shows_its_latest_event_instead_of_a_caption() {
     assert_eq!(lines_below_panes(&stage), 6);
 
     let stage = command(stage.type_in("u"), "broker kill 2");
-    let stage = stage.shows("▸  1.0s ").lacks("Outdated");
+    let stage = stage.shows("▸  1s ").lacks("Outdated");
     // The event keeps the caption's two lines, so the panes stay.
     assert_eq!(lines_below_panes(&stage), 3);
     let rewound = command(stage, "goto 0.5s");

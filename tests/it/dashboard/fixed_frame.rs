@@ -174,7 +174,9 @@ fn assert_is_fixed(number: usize, size: (u16, u16)) {
     }
 
     assert!(first.len() >= 6, "{first:?}");
-    assert!(seen.contains_key("gauge") && seen.contains_key("load"));
+    // Partitions that all stay flat share a lane, which has no bar.
+    let has_load = seen.contains_key("load") || stage.text().contains("│ all ");
+    assert!(seen.contains_key("gauge") && has_load, "{}", stage.text());
     let (_, is_stall) = FAULTS[number % FAULTS.len()];
     let is_skewed = text.contains("zipf");
     if is_stall && !is_skewed {

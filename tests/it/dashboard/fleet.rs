@@ -296,12 +296,8 @@ fn panes_show_their_key_text_without_truncation() {
             "grow-latest --at key --preset overview --pane consumers",
             "skipped in added partitions",
         ),
-        // The buffer fills at the same time as in `max-block-2s`, and the links stay cut.
-        (
-            "max-block-2s-pause --at key --pane fill",
-            "full since 26.0s",
-        ),
-        ("max-block-2s-pause --at key --pane wait", "constant waits"),
+        ("max-block-2s-pause --at key --pane fill", "100% "),
+        ("max-block-2s-pause --at key --pane wait", "/s accepted"),
     ] {
         let command = format!("shot {shot}");
         let printed = Sandbox::empty().run(&command, 0).has(text);

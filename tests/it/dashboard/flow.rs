@@ -78,7 +78,10 @@ fn leaders_that_do_not_fit_share_a_row_and_the_faulty_one_stays_visible() {
         cluster.brokers = 30
         topic = [{ name = "events", partitions = 300, replication-factor = 1 }]
         timeline = [{ at = "2s", do = "link cut app 27" }]
-        producer = [{ name = "app", load = [{ topic = "events", rate = 900, key = { cycle = 900 } }] }]"#;
+        [[producer]]
+        name = "app"
+        config.buffer.memory = 2097152
+        load = [{ topic = "events", rate = 900, key = { cycle = 900 } }]"#;
     let stage = Stage::of(written(text), (80, 24), unicode()).at(5.0);
     assert!(line(&stage, "│ broker 27 ").contains("✗link cut"));
     let stage = stage.shows("29 others").type_in("1e");
@@ -120,14 +123,7 @@ fn the_overview_has_the_main_panes_and_the_others_are_a_key_away() {
 }
 
 #[test]
-fn idle_panes_leave_at_most_two_blank_rows_on_the_screen() {
-    let screen = Stage::narrated("zombie", SIZE).at(42.0).type_in("0").text();
-    let is_blank = |line: &&str| line.chars().all(|c| " │".contains(c));
-    assert!(screen.lines().filter(is_blank).count() <= 2, "{screen}");
-}
-
-#[test]
-fn a_small_buffer_fill_is_drawn_thin_and_idle_partitions_show_no_load_share() {
+fn idle_partitions_show_no_load_share() {
     let stage = Stage::new("full-buffer", SIZE).at(70.0);
     let load = line(&stage, "│ events-0");
     let (_, bar) = load
@@ -135,13 +131,6 @@ fn a_small_buffer_fill_is_drawn_thin_and_idle_partitions_show_no_load_share() {
         .and_then(|it| it.1.split_once("0 "))
         .expect("a rate of 0");
     assert!(bar.trim_start().starts_with("broker"), "{load}");
-
-    // 960 KiB of 32 MiB is 2.9%, which is less than one of the chart's 34 rows or fewer.
-    let bottom = line(&stage.type_in("1e"), " 0┤");
-    let area = bottom.split_once(" 0┤").unwrap().1;
-    let (before_cut, _) = area.split_at(area.char_indices().nth(20).unwrap().0);
-    let is_thin = before_cut.contains(|it| ('▁'..'█').contains(&it));
-    assert!(is_thin && !before_cut.contains('█'), "{bottom}");
 }
 
 #[test]
@@ -149,8 +138,10 @@ fn a_disk_at_its_configured_rate_is_not_called_slow() {
     let stage = Stage::new("slow-intake", SIZE).at(8.0).lacks("slow disk");
     let stage = stage.type_in("1e").lacks("slow disk");
     let stage = stage.shows("▲disk busy").shows("disk at its write limit");
-    let stage = stage.shows("; the application slows");
-    stage.shows("to 50% while bufferpool-wait-ratio > 0.1");
+    let text = stage.text().replace('│', " ");
+    let words: Vec<_> = text.split_whitespace().collect();
+    let advice = "; the application slows to 50% while bufferpool-wait-ratio > 0.1";
+    assert!(words.join(" ").contains(advice), "{text}");
 }
 
 #[test]
@@ -168,14 +159,19 @@ fn panes_agree_on_the_counts_of_errors_and_unpolled_delivery_reports() {
     let screen = stage.text();
     let repeats = format!("×{failed}");
     assert_eq!(screen.matches(&repeats).count(), 1, "{screen}");
-    let stage = Stage::new("queue-full", SIZE).at(1.0).type_in("1e");
-    let screen = stage.text();
-    let reports = regex::Regex::new(r"([\d,]+) (to poll|reports awaiting|delivery reports)");
-    let reports = reports.unwrap();
-    let counts: Vec<_> = reports.captures_iter(&screen).collect();
-    assert!(
-        !counts.is_empty() && counts.iter().all(|it| it[1] == counts[0][1]),
-        "{screen}"
+
+    // The buffer's contents and its metrics count the same reports.
+    let screen = Stage::new("queue-full", SIZE)
+        .at(1.0)
+        .type_in("1ev/reported")
+        .text();
+    let count = |pattern| {
+        let found = regex::Regex::new(pattern).unwrap().captures(&screen);
+        found.expect(&screen)[1].to_owned()
+    };
+    assert_eq!(
+        count(r"not polled +([\d,]+)"),
+        count(r"reported-messages +([\d,]+)")
     );
 }
 
@@ -213,10 +209,11 @@ fn every_preset_has_one_time_axis_with_the_faults_below_it() {
 }
 
 #[test]
-fn the_window_is_the_whole_of_a_short_run_and_doubles_in_a_long_one() {
+fn the_window_reaches_past_the_first_fault_and_doubles_when_it_is_used_up() {
     let span = |stage: &Stage| stage.run.scene().window().span().as_seconds().round() as u64;
     let spans = [1.0, 8.0, 70.0, 190.0].map(|at| span(&Stage::new("full-buffer", SIZE).at(at)));
-    assert_eq!(spans, [190; 4]);
+    // The link is cut at 60 s, which is the end of the first minute.
+    assert_eq!(spans, [120, 120, 120, 190]);
 
     let long = "scenario = { title = 'Long', duration = '400s' }
         cluster.brokers = 1
@@ -231,7 +228,7 @@ fn the_window_is_the_whole_of_a_short_run_and_doubles_in_a_long_one() {
     // Zooming starts from what is shown.
     assert_eq!(
         span(&Stage::new("full-buffer", SIZE).at(8.0).type_in("+")),
-        120
+        60
     );
 }
 

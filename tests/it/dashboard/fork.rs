@@ -153,13 +153,16 @@ fn a_forked_dashboard_matches_its_snapshots_at_three_sizes() {
 }
 
 #[test]
-fn an_expanded_pane_shows_both_branches_side_by_side_at_the_same_scale() {
-    let stage = filling((120, 36)).press(&[KeyCode::Char('2'), KeyCode::Char('e')]);
-    let text = stage.text();
-    // Only A waits, but B's empty chart has the same scale.
-    let axis = text.lines().find(|line| line.contains("0.50┤"));
-    let axis = axis.unwrap_or_else(|| panic!("no axis:\n{text}"));
-    assert_eq!(axis.matches("0.50┤").count(), 2, "{text}");
+fn an_expanded_pane_pairs_the_lanes_of_both_branches_on_one_scale() {
+    // Only A waits.
+    let text = filling((120, 36)).type_in("2e").text();
+    let mut lanes = text.lines().filter(|it| it.starts_with("│ blocked"));
+    assert!(lanes.next().is_some_and(|it| it.contains("A │")), "{text}");
+    assert!(
+        lanes.next().is_some_and(|it| it.contains("never")),
+        "{text}"
+    );
+    assert!(text.matches("1.00 │").count() >= 2, "{text}");
 }
 
 #[test]
@@ -187,10 +190,18 @@ fn a_forked_dashboard_draws_at_any_terminal_size_without_a_panic() {
 }
 
 #[test]
-fn the_comparison_rows_under_both_branches_label_a_and_b_identically() {
-    let text = filling((200, 60)).type_in("1e").text();
-    let row = "buffered -31.1 MiB  A 32.0 MiB, B 880 KiB";
-    assert_eq!(text.matches(row).count(), 2, "{text}");
+fn the_comparison_goes_from_a_to_b_whichever_branch_is_shown() {
+    let band = |stage: &Stage| {
+        let text = stage.text();
+        let (_, band) = text.split_once("\n A → B").expect(&text);
+        band.lines().take(4).collect::<Vec<_>>().join("\n")
+    };
+    let stage = filling((200, 60));
+    let of_b = band(&stage);
+    assert!(of_b.contains(" → 0"), "{of_b}");
+    let stage = stage.type_in("f");
+    assert_eq!(band(&stage), of_b);
+    stage.type_in("D").shows("All differences");
 }
 
 #[test]

@@ -44,7 +44,7 @@ fn a_filtered_partition_is_still_measured_against_all_others() {
 fn a_clients_metrics_are_filtered_by_name() {
     Stage::new("full-buffer", MEDIUM)
         .at(2.0)
-        .type_in("e")
+        .type_in("ev")
         .shows("batch-size-avg")
         .type_in("/queue avg")
         .shows("record-queue-time-avg")
@@ -178,8 +178,9 @@ fn a_click_focuses_a_pane_unless_shift_selects_text() {
 #[test]
 fn the_wheel_moves_through_the_rows_under_the_pointer() {
     let stage = pointed(KeyModifiers::NONE, &[(ScrollDown, 60, 15); 3]);
-    // The first notch selects the first row.
-    stage.shows("▸events-2");
+    // The first notch selects the first row, as the first arrow key does.
+    let keyed = Stage::new("hot-key", SMALL).type_in("3jjj");
+    assert_eq!(stage.shows("▸events-").text(), keyed.text());
 }
 
 #[test]

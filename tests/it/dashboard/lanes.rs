@@ -237,7 +237,7 @@ fn sampled_healthy_runs_have_no_amber_or_red() {
 }
 
 #[test]
-fn no_partition_is_hidden_beside_a_blank_row_and_hidden_harm_shows() {
+fn no_harmed_partition_is_hidden_beside_a_spare_row_and_hidden_harm_shows() {
     for partitions in [2, 5, 9, 14, 36, 90] {
         let text = format!(
             "scenario = {{ title = 'Many', duration = '20s' }}
@@ -259,7 +259,8 @@ fn no_partition_is_hidden_beside_a_blank_row_and_hidden_harm_shows() {
             let (_, rows) = pane(&screen, "3 Per-partition load");
             let own: Vec<_> = rows.iter().filter(|it| it.text.starts_with("t-")).collect();
             let marked = own.iter().filter(|it| it.text.contains('✗')).count();
-            let last = &rows.last().expect("a row").text;
+            let last = rows.iter().rfind(|it| !it.text.trim().is_empty());
+            let last = &last.expect("a row").text;
             let count = |pattern| {
                 let found = regex(pattern).captures(last);
                 found.map_or(0, |it| it[1].parse::<usize>().expect("a count"))
@@ -267,7 +268,7 @@ fn no_partition_is_hidden_beside_a_blank_row_and_hidden_harm_shows() {
 
             let hidden = count(r"^(\d+) others");
             assert_eq!(own.len() + hidden, partitions, "{screen}");
-            assert!(hidden == 0 || own.len() + 1 == rows.len(), "{screen}");
+            assert!(marked == down || own.len() + 1 == rows.len(), "{screen}");
             assert_eq!(marked + count(r"(\d+) affected"), down, "{screen}");
         }
     }
@@ -317,8 +318,8 @@ fn records_that_queue_in_the_application_are_not_called_never_sent() {
 fn no_record_is_slower_than_its_delivery_timeout_and_no_outcome_is_dropped_silently() {
     let timeouts = "delivery.timeout.ms = 4000, request.timeout.ms = 3000";
     let stage = after(timeouts, "", "broker kill 2 --for 18s").at(40.0);
-    let stage = stage.shows("peak 4.0 s").shows(" failed, …");
-    stage.resized(LARGE).shows(" late");
+    let stage = stage.shows("peak 4.0 s").shows(" failed").lacks(", …");
+    stage.shows(" late").resized(LARGE).shows(" late");
 }
 
 #[test]
@@ -376,7 +377,8 @@ fn a_late_poll_explains_a_long_latency_without_a_mark() {
 fn a_fault_that_ends_on_the_line_of_another_has_a_mark_at_its_end() {
     let second = "'producer crash app' }, { at = '15s', do = 'broker pause 1 --for 9s";
     let text = scenario(1).replace("'broker kill 2 --for 9s", second);
-    let screen = open(&text, (80, 23)).at(28.0).text();
+    // Above an expanded pane, all faults share one row.
+    let screen = open(&text, (80, 23)).at(28.0).type_in("e").text();
     let (_, rows) = pane(&screen, "now");
     // The pause ends at 24 s, in the last column that begins before that.
     let column = (24_000 * rows[0].cells.len()).div_ceil(RUN_MILLIS) - 1;

@@ -151,7 +151,7 @@ fn a_filter_leaves_only_events_that_contain_it() {
 
 #[test]
 fn an_expanded_pane_fills_the_screen_until_escape() {
-    let stage = Stage::new("full-buffer", MEDIUM).at(20.0).type_in("1e");
+    let stage = Stage::new("full-buffer", MEDIUM).at(20.0).type_in("1ev");
     assert!(stage.text().contains("record-queue-time-avg"));
     assert!(!stage.text().contains("6 Activity"));
     let stage = stage.press(&[ESC]);
@@ -329,8 +329,8 @@ fn the_last_of_thousands_of_partitions_is_reachable() {
         let stage = Stage::of(many(2_500), size, Settings::default()).at(0.0);
         let stage = stage.type_in("3e").press(&vec![
             KeyCode::PageDown;
-            // Header, borders, heading, the note on keys and the footer take 7 lines.
-            2_500 / usize::from(size.1 - 7) + 1
+            // Header, faults, borders, heading, the note on keys and the footer take 8 lines.
+            2_500 / usize::from(size.1 - 8) + 1
         ]);
         let stage = stage.shows("▸t-2499").lacks("t-1234");
         stage.type_in("/1234").shows("t-1234");

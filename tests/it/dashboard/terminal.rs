@@ -563,9 +563,8 @@ fn a_second_start_skips_the_hints_and_restores_history_and_saved_settings() {
     let home = new_home();
     let mut first = Pty::run_at(&home, "xterm", &["full-buffer"]);
     first.wait_for("Hint 1/3");
-    first.press(
-        b":rate trips 4321\r:set producer trips ssl.key.password=hunter2 x\r\x15\rSjjjjl\rq",
-    );
+    first
+        .press(b":rate trips 4321\r:set producer trips ssl.key.password=hunter2 x\r\x15\rSjjjl\rq");
     first.assert_given_back(0);
     let read = |name| std::fs::read_to_string(home.path().join("kdrill").join(name)).expect(name);
     assert!(read("config.toml").contains("\npreset = \"producer\""));

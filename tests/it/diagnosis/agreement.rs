@@ -108,7 +108,11 @@ pub fn inspect(run: &mut Run, pane: Pane) -> Option<(Vec<String>, Vec<Chain>)> {
     let mut buffer = Buffer::empty(area);
     let _cursor = run.draw(&mut buffer);
     let screen = text::of_buffer(&buffer);
-    let inside = screen.lines().filter_map(|line| line.strip_prefix('│'));
+    // The lane of faults is above every pane, and pane 1 has its own lane above the flow.
+    let inside = screen.lines().skip_while(|line| !line.starts_with('├'));
+    let inside = inside.filter_map(|line| line.strip_prefix('│'));
+    let inside = inside
+        .filter(|line| pane != Pane::Fill || line.matches('│').count() < 2 || line.contains('→'));
     let lines = inside.map(|line| line.trim_matches([' ', '│']).to_owned());
     let load: Box<Loader<'static>> = Box::new(|_| unreachable!("`w` loads nothing"));
     let key = KeyEvent::new(KeyCode::Char('w'), KeyModifiers::NONE);

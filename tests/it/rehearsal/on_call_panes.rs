@@ -269,7 +269,7 @@ fn the_smallest_screen_has_the_alerts_and_all_four_panes_and_their_keys() {
     let stage = stage
         .press(&[KeyCode::F(1)])
         .shows("shop, fill 0 to 100%")
-        .shows("03:00:30");
+        .shows("┬03:00:20");
     let stage = stage.press(&[KeyCode::Left]).shows("payer, pinned");
     let stage = stage
         .press(&[KeyCode::F(3)])

@@ -1,18 +1,19 @@
 //! The history of partitions: when they were unavailable, and when their records were delayed or
-//! harmed. A partition that was always healthy takes no memory.
+//! harmed, when they were hot, and when a group did not read them. A partition that was always healthy takes no memory.
 
 use crate::compact::{SortedMap, SortedSet};
+use crate::insight::measurement::accounts::thresholds::STALL;
 use crate::insight::measurement::accounts::{Accounts, PartitionAccount};
 use crate::insight::measurement::impact::{Impact, Periods, Tick};
-use crate::insight::measurement::skew::load::TopicLoad;
+use crate::insight::measurement::skew::load::{SUSTAINED_FACTOR, TopicLoad};
 use crate::insight::observation::ledger::Tally;
 use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::sampler::traffic::Traffic;
 use crate::insight::observation::placing::placers;
 use crate::sim::Simulation;
-use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
-use crate::sim::time::SimSpan;
-use crate::sim::view::PartitionView;
+use crate::sim::ids::{GroupIndex, PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::{GroupView, PartitionView};
 
 /// A partition is delayed if the records of at least 1/N of its writers are. The cut link of one
 /// instance in a fleet is that instance's problem.
@@ -30,10 +31,23 @@ pub(crate) struct PartitionHistory {
     pub(crate) delays: SortedMap<PartitionIndex, Periods>,
     /// The records of each that were lost, failed, duplicated or reordered, and when.
     pub(crate) harms: SortedMap<PartitionIndex, (u64, Periods)>,
-    /// Those that have been hot at some time.
-    pub(crate) hot: SortedSet<PartitionIndex>,
+    pub(crate) hot: SortedMap<PartitionIndex, (HotPeak, Periods)>,
+    /// When a group that is behind did not read each, and the last such group.
+    pub(crate) unread: SortedMap<PartitionIndex, (GroupIndex, Periods)>,
+    /// For each group that is behind: its position in the partitions that have records for it, and
+    /// since when it has stood there.
+    positions: SortedMap<GroupIndex, SortedMap<PartitionIndex, (Option<u64>, SimTime)>>,
     keys: SortedMap<TopicIndex, KeyShares>,
     harmed: u64,
+}
+
+/// A partition at its hottest.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct HotPeak {
+    /// Its load, divided by the mean of its topic.
+    pub(crate) factor: f64,
+    /// The key that had most of its records, if one had.
+    pub(crate) key: Option<Vec<u8>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -65,6 +79,38 @@ impl PartitionHistory {
     pub(crate) fn key_share(&self, topic: TopicIndex, key: &[u8]) -> Option<f64> {
         let mut shares = self.keys.get(&topic)?.shares.iter();
         shares.find(|(it, _)| it == key).map(|&(_, share)| share)
+    }
+
+    /// Those with a period of any kind, some of them more than once.
+    pub(super) fn affected(&self) -> impl Iterator<Item = PartitionIndex> {
+        let harmed = self.delays.keys().chain(self.harms.keys());
+        harmed
+            .chain(self.hot.keys())
+            .chain(self.unread.keys())
+            .copied()
+    }
+
+    /// `impact` is that of the group's whole backlog. Without one, a pause is routine.
+    pub(super) fn sample_reading(&mut self, group: &GroupView, impact: Impact, tick: Tick) {
+        let earlier = self.positions.remove(&group.index).unwrap_or_default();
+        if impact == Impact::None {
+            return;
+        }
+        let mut positions = SortedMap::new();
+        let waiting = group.partitions.iter();
+        for view in waiting.filter(|it| it.unread().or(it.lag()) > Some(0)) {
+            let offset = view.position.or(view.committed);
+            let same = earlier.get(&view.partition).filter(|it| it.0 == offset);
+            let since = same.map_or(tick.now, |it| it.1);
+            positions.insert(view.partition, (offset, since));
+            if STALL <= tick.now.since(since) {
+                let new = || (group.index, Periods::default());
+                let (reader, periods) = self.unread.entry(view.partition).or_insert_with(new);
+                *reader = group.index;
+                periods.note(tick, Impact::Cost);
+            }
+        }
+        self.positions.insert(group.index, positions);
     }
 
     pub(super) fn sample(
@@ -118,10 +164,6 @@ impl PartitionHistory {
             if partitions.len() < 2 {
                 continue;
             }
-            if let Some(load) = TopicLoad::of(simulation, traffic, partitions, &views.groups) {
-                self.hot.extend(load.hot.iter().map(|it| it.partition));
-            }
-
             let (_, keyed) = simulation.keys_sent(topic);
             let records = keyed.max(partitions.iter().map(|it| it.records_in).sum());
             let keys = self.keys.entry(topic).or_default();
@@ -129,6 +171,52 @@ impl PartitionHistory {
                 let hottest = simulation.hottest_keys(topic, KEYS_MAX).into_iter();
                 keys.end_window(records, hottest.map(|it| (it.key, it.records)).collect());
             }
+
+            let load = TopicLoad::of(simulation, traffic, partitions, &views.groups);
+            for hot in load.iter().flat_map(|it| &it.hot) {
+                self.note_hot(hot.partition, partitions, simulation, traffic);
+            }
+        }
+    }
+
+    /// A partition is judged over several seconds, so it counts only while the latest of them
+    /// agrees. Its factor is that of this second, like the rates on the screen.
+    fn note_hot(
+        &mut self,
+        partition: PartitionIndex,
+        all: &[PartitionView],
+        simulation: &Simulation,
+        traffic: &Traffic,
+    ) {
+        let recent = traffic.recent();
+        let rate = |it| recent.rates(it).map_or(0.0, |it| it.records);
+        let share = rate(partition) / all.iter().map(|it| rate(it.index)).sum::<f64>();
+        let factor = share * all.len() as f64;
+        if factor.is_nan() || factor < SUSTAINED_FACTOR {
+            return;
+        }
+
+        // The shares of an outage, and of the catch-up after it, are not those of the keys.
+        let (from, now) = recent.times();
+        let mut delays = all.iter().filter_map(|it| self.delays.get(&it.index));
+        let is_disturbed = delays.any(|it| it.since(from - STALL) != Impact::None);
+        let known = self.hot.get(&partition).map(|it| it.0.factor);
+        let peak = known
+            .is_none_or(|it| it < factor && !is_disturbed)
+            .then(|| {
+                let name = partition.name();
+                let hottest = simulation.hottest_keys_of(name.topic, name.number, 1).pop();
+                let is_most = |key: &Vec<u8>| self.key_share(name.topic, key) > Some(share / 2.0);
+                let key = hottest.map(|it| it.key).filter(is_most);
+                HotPeak { factor, key }
+            });
+        let (known, periods) = self.hot.entry(partition).or_default();
+        if let Some(peak) = peak {
+            *known = peak;
+        }
+        let sample = now.since(from);
+        for now in [from, now] {
+            periods.note(Tick { now, sample }, Impact::Cost);
         }
     }
 }

@@ -34,7 +34,9 @@ pub(super) struct ProducerSample {
     pub(super) account: ProducerAccount,
     /// The seconds of its slowest record.
     pub(super) latency: Point,
-    /// A record that is older than this is delayed.
+    /// Whether a record is late, and not only slower than before.
+    pub(super) is_late: bool,
+    /// A waiting record that is older than this is one of the delayed ones.
     pub(super) delay_limit: SimSpan,
     /// The records that were harmed since the previous sample.
     pub(super) harmed: Point,
@@ -99,12 +101,13 @@ impl ProducerHistory {
         let account = accounts.producer(producer);
         let harmed = self.newly_harmed(account);
 
-        let (latency, delay_limit) = self.latency(producer, accounts, is_disturbed);
+        let (latency, is_late, delay_limit) = self.latency(producer, accounts, is_disturbed);
         self.periods.note(tick, latency.impact.max(harmed.impact));
         self.sample_fill(producer, accounts, tick);
         ProducerSample {
             account,
             latency,
+            is_late,
             delay_limit,
             harmed,
         }
@@ -132,14 +135,14 @@ impl ProducerHistory {
         };
     }
 
-    /// The slowest record that has just completed or still waits, and the age at which a record
-    /// counts as delayed.
+    /// The slowest record that has just completed or still waits, whether it is late, and the age
+    /// from which a waiting record counts as delayed.
     fn latency(
         &mut self,
         producer: ProducerIndex,
         accounts: Accounts<'_>,
         is_disturbed: bool,
-    ) -> (Point, SimSpan) {
+    ) -> (Point, bool, SimSpan) {
         let simulation = accounts.simulation;
         let now = simulation.now();
         let linger = simulation.client_settings(producer).linger();
@@ -165,10 +168,10 @@ impl ProducerHistory {
             impact: Impact::of(is_delayed && linger + STALL < slowest, is_delayed),
             subject: producer.index(),
         };
-        (
-            point,
-            step.map_or(limit.latency, |it| it.min(limit.latency)),
-        )
+        // A record that only just exceeds the limit is seldom found waiting beyond it.
+        let most = step.map_or(limit.latency, |it| it.min(limit.latency));
+        let halfway = most.as_nanos().midpoint(linger.as_nanos());
+        (point, is_late, SimSpan::from_nanos(halfway))
     }
 
     fn sample_fill(&mut self, producer: ProducerIndex, accounts: Accounts<'_>, tick: Tick) {

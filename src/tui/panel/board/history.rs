@@ -10,8 +10,8 @@ use super::columns::axis;
 use crate::insight::observation::overview::board::BoardMetric;
 use crate::tui::layout::below;
 use crate::tui::style::text;
-use crate::tui::widget::chart::TimeAxis;
 use crate::tui::widget::sparkline::Sparkline;
+use crate::tui::widget::time_axis::TimeAxis;
 
 const SPARKLINE_CELLS_MIN: u16 = 6;
 

@@ -19,8 +19,8 @@ use crate::tui::panel::lanes::{LABEL_CELLS, Lane, Lanes, Plot, Space, equalize, 
 use crate::tui::scene::Scene;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
-use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::{Bars, Columns, Scale};
+use crate::tui::widget::scale::nice_top;
 
 /// The cells of a lane's first value, with its mark.
 const VALUE_CELLS: usize = 7;

@@ -20,16 +20,13 @@ use crate::sim::ids::ProducerIndex;
 use crate::sim::time::SimSpan;
 use crate::sim::view::ProducerView;
 use crate::text::number;
-use crate::tui::panel::wait::{TRUTH_SPAN, top_for};
+use crate::tui::panel::wait::{self, RATIO_MIN, top_for};
 use crate::tui::panel::{fill, flow, real_clients};
 use crate::tui::scene::{FLEET_MIN, Scene};
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::{Bars, Scale, appearance};
-
-/// A smaller wait ratio is shown as 0.00.
-const RATIO_MIN: f64 = 0.005;
+use crate::tui::widget::scale::nice_top;
 
 /// A pane with a remark instead of lanes.
 fn remark(theme: &Theme, text: &'static str) -> Lanes {
@@ -90,7 +87,8 @@ pub(in crate::tui::panel) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
         text.push(fleet_line(theme, history, space.text_cells));
     }
     let mut keys = Vec::new();
-    if fill::absence(Some(view)).is_none() {
+    // An expanded pane has the flow below its lane.
+    if fill::absence(Some(view)).is_none() && !scene.is_expanded() {
         let rows = space.rows.saturating_sub(text.len() as u16);
         let rows = queues::rows(scene, &pipeline, Space { rows, ..space });
         keys.extend(rows.iter().filter_map(|(key, _)| *key));
@@ -104,7 +102,8 @@ pub(in crate::tui::panel) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
     let size = size.filter(|it| fits_result(scene, space, text::width(&peak) + text::width(it)));
     let lane = Lane {
         result: Some(Line::styled(peak + &size.unwrap_or_default(), style)),
-        is_list: true,
+        is_list: !scene.is_expanded(),
+        unit: Some(percent),
         ..Lane::new("fill", text, Plot::Bars(bars))
     };
     Lanes {
@@ -257,8 +256,7 @@ pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     };
 
     // The client's metric is a sum over threads, and so is the actual ratio beside it.
-    let loads = scene.config().producers[producer.index()].loads.iter();
-    let threads = loads.map(|it| it.threads).sum::<u32>().max(1);
+    let threads = wait::thread_count(scene, producer);
     let factor = if is_java { f64::from(threads) } else { 1.0 };
     let actual = Metric::own(producer, OwnMetric::TrueWaitShare);
     let reported = Metric::client(producer, ProducerMetric::BufferpoolWaitRatio);
@@ -274,7 +272,7 @@ pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     // A producer without a client has no thread that could wait.
     bars.values.iter_mut().for_each(|it| *it = it.or(Some(0.0)));
     let label = if is_java { "actual" } else { "blocked" };
-    let ratio = factor * scene.recent(actual, TRUTH_SPAN).unwrap_or(0.0);
+    let ratio = factor * wait::actual(scene, producer);
     let text = ratio_line(theme, label, Some(ratio), &bars, space.text_cells);
 
     let waited = session.simulation().producer_totals(producer).true_wait;
@@ -283,7 +281,7 @@ pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let result = total.clone().unwrap_or_else(|| "never".to_owned());
     let first = Lane {
         result: Some(marked(theme, "blocked", Some(impact), &result)),
-        ..Lane::new(label, vec![text], Plot::Bars(bars))
+        ..Lane::new(label, vec![text], Plot::Bars(bars)).with_unit(number::ratio)
     };
 
     let second = if is_java {
@@ -297,6 +295,9 @@ pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     let mut scale = format!("0 to {top}");
     if is_java && threads > 1 {
         scale = format!("sums of {threads} threads, {scale}");
+    }
+    for limit in scene.thresholds(reported) {
+        scale = format!("{scale}, alert at {limit}");
     }
     let total = total.map(|it| format!("{call} blocked for {it} so far   {scale}"));
     let mut all = with_room_for_pair(scene, vec![first, second], space);
@@ -326,13 +327,10 @@ fn with_room_for_pair(scene: &Scene<'_>, mut lanes: Vec<Lane>, space: Space) -> 
 /// The Java client's own `bufferpool-wait-ratio`.
 fn reported_lane(scene: &Scene<'_>, space: Space, producer: ProducerIndex, mut bars: Bars) -> Lane {
     let theme = scene.theme();
-    bars.style = theme.styles.chart.truth;
-
-    let simulation = scene.session.simulation();
-    let ratio = simulation.producer_metric(producer, ProducerMetric::BufferpoolWaitRatio);
-    let ratio = ratio.filter(|it| it.is_finite());
+    bars.style = theme.styles.chart.reading;
+    let ratio = wait::reported(scene, producer);
     let text = ratio_line(theme, "reported", ratio, &bars, space.text_cells);
-    Lane::new("reported", vec![text], Plot::Bars(bars))
+    Lane::new("reported", vec![text], Plot::Bars(bars)).with_unit(number::ratio)
 }
 
 /// The calls of `produce()` that librdkafka has refused with `_QUEUE_FULL`.

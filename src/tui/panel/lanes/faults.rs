@@ -13,7 +13,7 @@ use crate::sim::time::SimSpan;
 use crate::tui::scene::Scene;
 use crate::tui::style::text;
 use crate::tui::widget::lane::Columns;
-use crate::tui::widget::timeline::MarkKind;
+use crate::tui::widget::time_axis::MarkKind;
 
 const LABEL: &str = "faults";
 /// The most rows that the lane takes beyond its first.

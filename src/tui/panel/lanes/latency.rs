@@ -60,7 +60,8 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     ];
     Lanes {
         all: vec![Lane {
-            is_list: true,
+            is_list: !scene.is_expanded(),
+            unit: Some(number::latency),
             ..Lane::new("latency", text, Plot::Bars(bars))
         }],
         values: titles.map(|it| theme.dim(it).into()).into(),

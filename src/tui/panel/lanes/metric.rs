@@ -110,7 +110,7 @@ pub(in crate::tui::panel) fn lanes(
 
         let label = it.full_name();
         let bars = Bars::new(theme, it.values, Scale::Linear(it.top));
-        Lane::new(label, text, Plot::Bars(bars))
+        Lane::new(label, text, Plot::Bars(bars)).with_unit(it.format)
     };
     let mut lanes: Vec<_> = all.into_iter().zip(&labels).map(lane).collect();
     equalize(&mut lanes, height);

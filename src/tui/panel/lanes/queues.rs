@@ -23,6 +23,8 @@ use crate::tui::widget::lane::appearance;
 /// The cells of a row after its name: the share, the slots and an obstacle.
 const VALUE_CELLS: u16 = 22;
 const NAME_CELLS_MAX: u16 = 20;
+/// A partition gives its name to a row only if it has this much of it.
+const HOLDER_SHARE: f64 = 0.98;
 
 /// The rows that fit below the gauge, each with what it selects. If not every leader gets one,
 /// those with an obstacle do, and the rest share the last.
@@ -37,10 +39,12 @@ pub(super) fn rows(
     let mut rest = Vec::new();
     if height < routes.len() {
         let holds_most = |route| status::holder(pipeline, route).is_some();
+        // A leader that waits for its replicas suffers from the fault of another broker.
+        let is_own = |it| !matches!(it, Obstacle::Replicas(..));
         routes.stable_sort_by_key(|&route| {
             let rank = route
                 .obstacle
-                .map(|it| (status::rank(Some(it)), holds_most(route)));
+                .map(|it| (status::rank(Some(it)), holds_most(route), is_own(it)));
             Reverse(rank)
         });
         let obstructed = routes.iter().filter(|it| it.obstacle.is_some()).count();
@@ -77,6 +81,7 @@ fn row(
     let config = scene.config();
     let obstacle = route.obstacle;
     let holder = obstacle.and_then(|_| status::holder(pipeline, route));
+    let holder = holder.filter(|it| HOLDER_SHARE * route.share() <= it.share);
     let (key, name) = match (holder, route.leader) {
         (None, Some(leader)) => (
             RowKey::Broker(leader),
@@ -108,7 +113,7 @@ fn row(
     let cells = cells.max(("broker ".len() + digits) as u16);
     let name = text::visible(&name);
     let name = text::fit(&name, cells, theme.glyphs.ellipsis);
-    let share = percent(holder.map_or(route.share(), |it| it.share));
+    let share = percent(route.share());
     let lead = format!("{name:0$} {share:>4} ", cells.into());
 
     let mut line = Line::from(Span::styled(lead, style));

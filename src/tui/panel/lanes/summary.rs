@@ -18,23 +18,20 @@ use super::{
     moment, push_right,
 };
 use crate::compact::Sort;
-use crate::insight::measurement::history::History;
+use crate::insight::measurement::history::{History, Level};
 use crate::insight::measurement::impact::{Impact, Track};
 use crate::insight::run_summary::RowKind;
 use crate::sim::config::TopicConfig;
-use crate::sim::time::SimTime;
-use crate::tui::layout::lanes::axis;
+use crate::tui::layout::lanes::{axis, split};
 use crate::tui::panel::{Panel, board};
 use crate::tui::scene::Scene;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::widget::frame::{Title, inside};
 use crate::tui::widget::lane::Bars;
 
 /// The cells of each value on a border. They are fixed, so that a value seldom moves the next.
 const BRIEF_CELLS: u16 = 24;
-/// From this time on, the clock shows minutes.
-const MINUTES_FROM: SimTime = SimTime::from_seconds(600);
-
 /// One lane of the summary.
 struct Row {
     label: &'static str,
@@ -48,6 +45,8 @@ struct Row {
     results: Vec<String>,
     /// For a single line without room for a note, if the values alone would hide something.
     summaries: Vec<String>,
+    /// Further lines of a value that is too long for one.
+    rest: Vec<String>,
     /// The worst impact so far.
     worst: Impact,
     bars: Bars,
@@ -64,6 +63,7 @@ impl Row {
             notes: Vec::new(),
             results: Vec::new(),
             summaries: Vec::new(),
+            rest: Vec::new(),
             worst: track.periods.worst(),
             bars,
             weight: 1,
@@ -104,7 +104,12 @@ impl Row {
                 let mut notes = self.notes.iter().map(below);
                 let note = notes.find(|it| it.width() <= cells.into()).map(Line::from);
                 let first = fitting(self.impact, &self.values, cells);
-                first.into_iter().chain(note).collect()
+                let rest = self.rest.iter().map(|it| {
+                    let mut line = marked(theme, "", self.impact, it);
+                    line.spans[1].content = "  ".into();
+                    line
+                });
+                first.into_iter().chain(rest).chain(note).collect()
             },
             |line| vec![line],
         );
@@ -140,7 +145,7 @@ struct Reader<'a> {
     space: Space,
 }
 
-type ReadRow = fn(&Reader<'_>) -> Row;
+type ReadRow = (Level, fn(&Reader<'_>) -> Row);
 
 /// The rows of a run, in the order of their lanes. A blind rehearsal hides them.
 fn rows(scene: &Scene<'_>) -> Vec<ReadRow> {
@@ -152,18 +157,18 @@ fn rows(scene: &Scene<'_>) -> Vec<ReadRow> {
         existing.is_none_or(|it| it.replicas.iter().any(|replicas| replicas.len() > 1))
     };
     let all: [(ReadRow, bool); 6] = [
-        (|it| it.throughput(), true),
-        (|it| it.harmed(), true),
-        (|it| it.latency(), true),
+        ((Level::Acked, |it| it.throughput()), true),
+        ((Level::Harmed, |it| it.harmed()), true),
+        ((Level::Latency, |it| it.latency()), true),
         (
-            |it| it.unread(),
+            (Level::Unread, |it| it.unread()),
             !config.groups.is_empty() || session.is_live(),
         ),
         (
-            |it| it.replicas(),
+            (Level::Replicas, |it| it.replicas()),
             config.brokers.len() > 1 && config.topics.iter().any(is_replicated),
         ),
-        (|it| it.disk(), exists(RowKind::Disks)),
+        ((Level::Disk, |it| it.disk()), exists(RowKind::Disks)),
     ];
     let shown = all.into_iter().filter(|it| it.1 && !scene.is_secret());
     shown.map(|(row, _)| row).collect()
@@ -191,8 +196,14 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
             history,
             space,
         };
-        let rows = rows.iter().map(|row| row(&reader));
-        lanes.extend(rows.map(|it| it.lane(scene, space.text_cells)));
+        lanes.extend(rows.iter().map(|&(level, read)| {
+            let mut lane = read(&reader).lane(scene, space.text_cells);
+            // The throughput also shows the load, which has no impact.
+            if scene.is_flat(level) {
+                lane.weight = (level == Level::Acked).into();
+            }
+            lane
+        }));
     }
     lanes.extend(board::lanes::summary(scene, space));
     Lanes {
@@ -201,13 +212,17 @@ pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     }
 }
 
-/// Draws the displayed time and the axis on the top border, and the lanes below them.
-pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
+/// Draws the displayed time and the axis on the top border, and the lanes below them. Returns all
+/// counts of harmed records, if their lane has no room for them.
+pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) -> Option<Line<'static>> {
     let theme = scene.theme();
     let title = Title {
         name: Line::from(vec![
             theme.dim("now "),
-            Span::styled(clock(scene, scene.now()), theme.styles.text.strong),
+            Span::styled(
+                RunClock::of(scene.session).exact(scene.now()),
+                theme.styles.text.strong,
+            ),
             theme.dim(format!(" of {}", moment(scene, scene.session.end()))),
         ]),
         value: Line::default(),
@@ -216,7 +231,27 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     draw_axis(scene, axis(outline), buffer);
 
     let area = inside(outline);
-    LanePane::read(scene, area, &read, false).draw(area, buffer);
+    let pane = LanePane::read(scene, area, &read, false);
+    pane.draw(area, buffer);
+
+    let mut lanes = pane.content.all.iter();
+    lanes.find(|it| it.is_outcome && it.is_abridged)?;
+    let harms = harms::Harms::read(scene, scene.history()?);
+    let line = |label: &str, text: &String| {
+        let mut line = marked(theme, "", Some(harms.impact), text);
+        line.spans[0] = theme.plain(label);
+        line.push_span(" ");
+        line
+    };
+    let forms = rows::lists(&harms.clauses());
+    let whole = line(" harmed ", forms.first()?);
+    if whole.width() <= split(area)[0].width.into() {
+        return None;
+    }
+    let mut lines = [whole]
+        .into_iter()
+        .chain(forms.iter().map(|it| line(" ", it)));
+    lines.find(|it| it.width() + 2 <= outline.width.into())
 }
 
 /// The values of the summary that have no lane, each with its column on a border. As many as fit
@@ -235,7 +270,7 @@ pub(crate) fn brief(scene: &Scene<'_>, width: u16) -> Vec<(u16, Line<'static>)> 
 
     let lanes = inside(scene.summary()).height.saturating_sub(1);
     let rows = rows(scene).into_iter().skip(lanes.into());
-    let mut rows: Vec<_> = rows.map(|row| row(&reader)).enumerate().collect();
+    let mut rows: Vec<_> = rows.map(|(_, read)| read(&reader)).enumerate().collect();
     rows.stable_sort_by_key(|(_, row)| Reverse(row.impact.unwrap_or_default()));
 
     let line = |(order, row): (usize, Row)| {
@@ -258,15 +293,4 @@ pub(crate) fn brief(scene: &Scene<'_>, width: u16) -> Vec<(u16, Line<'static>)> 
         x += cells;
     }
     values
-}
-
-/// `23.500s`, or `25:00.000` in a long run.
-pub(in crate::tui::panel) fn clock(scene: &Scene<'_>, at: SimTime) -> String {
-    let clock = scene.session.clock();
-    if at < MINUTES_FROM || clock.0.is_some() {
-        return clock.time(at);
-    }
-    let millis = at.as_millis();
-    let seconds = millis / 1_000 % 60;
-    format!("{}:{seconds:02}.{:03}", millis / 60_000, millis % 1_000)
 }

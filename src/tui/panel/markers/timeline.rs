@@ -37,7 +37,7 @@ use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::widget::legend;
-use crate::tui::widget::timeline::{Mark, MarkKind};
+use crate::tui::widget::time_axis::{Mark, MarkKind};
 use row::{Row, Subject};
 use scale::Scale;
 use strip::{Bins, Strip};

@@ -7,13 +7,13 @@ use ratatui::text::{Line, Span};
 
 use super::bars::{BarRow, Fill};
 use super::read::{load, rates};
-use super::segments::{Division, Segments};
+use super::segments::{Division, Segments, key_text};
 use super::{notes, scale, sort_keys};
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::measurement::accounts::Health;
-use crate::insight::measurement::history::is_available;
+use crate::insight::measurement::history::{HotPeak, is_available};
 use crate::insight::measurement::impact::{Impact, Periods};
 use crate::insight::measurement::skew::load::TopicLoad;
 use crate::insight::observation::load_scale::Peak;
@@ -21,7 +21,7 @@ use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::sampler::traffic::Interval;
 use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
-use crate::sim::ids::TopicIndex;
+use crate::sim::ids::{GroupIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::lanes::{
@@ -33,8 +33,8 @@ use crate::tui::state::listing::Listing;
 use crate::tui::state::panes::RowKey;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
-use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::{Bars, Scale, appearance};
+use crate::tui::widget::scale::nice_top;
 
 const PANE: Pane = Pane::Partitions;
 /// The cells of a rate with its mark, and the least of a bar.
@@ -45,6 +45,11 @@ const NOTE_CELLS: u16 = 10;
 const BAR_CELLS_BESIDE_NOTE: u16 = 10;
 /// The title has `max/mean` for the most skewed of this many topics.
 const SKEWED_TOPICS_MAX: usize = 8;
+
+/// Lanes that change get this many rows before the flat ones stop sharing one.
+const TALL_ROWS: usize = 3;
+/// The most cells of a key in the title.
+const KEY_CELLS_MAX: u16 = 20;
 
 /// The partitions of one lane: a single one, or all of a topic.
 type Unit<'a> = &'a [PartitionView];
@@ -59,8 +64,15 @@ struct Topic {
     /// The sum of its bars, and their number.
     total: f64,
     partitions: usize,
+    longest: f64,
     /// The longest bar of a partition that is not hot.
     usual_max: f64,
+}
+
+impl Topic {
+    fn mean(&self) -> f64 {
+        self.total / self.partitions as f64
+    }
 }
 
 struct Reader<'a> {
@@ -108,6 +120,11 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
             .saturating_sub(paired(scene))
             .max(space.rows.min(1)),
     );
+    let changing = units.iter().filter(|it| reader.will_change(it)).count();
+    let rows = match changing {
+        0 => rows,
+        _ => rows.min((changing + 1).max(rows / TALL_ROWS)),
+    };
     let page = if units.len() > rows {
         rows.saturating_sub(1)
     } else {
@@ -151,7 +168,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     share_scale(&mut lanes, |highest| top.unwrap_or(highest.max(1.0)));
 
     // Rows for partitions that the timeline has yet to add stay free.
-    let planned = lanes.len().max(count(scene).into());
+    let planned = lanes.len().max(rows.min(count(scene).into()));
     equalize(&mut lanes, equal_height(space, planned));
     Lanes {
         all: lanes,
@@ -238,6 +255,10 @@ impl<'a> Reader<'a> {
                     division: self.segments.divide(partitions),
                     total: self.value(partitions),
                     partitions: partitions.len(),
+                    longest: partitions
+                        .chunks(1)
+                        .map(|it| self.value(it))
+                        .fold(0.0, f64::max),
                 };
                 self.topics.insert(index, topic);
             }
@@ -288,7 +309,27 @@ impl<'a> Reader<'a> {
     }
 
     fn periods(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a Periods> {
-        self.delays(unit).chain(self.harms(unit))
+        self.delays(unit)
+            .chain(self.harms(unit))
+            .chain(self.unread(unit).map(|it| &it.1))
+    }
+
+    /// When a group did not read them.
+    fn unread(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a (GroupIndex, Periods)> {
+        let unread = self.scene.history().map(|it| &it.partitions.unread);
+        let unread = unread.filter(|it| !it.is_empty()).into_iter();
+        unread.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
+    }
+
+    fn hot(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a (HotPeak, Periods)> {
+        let hot = self.scene.history().map(|it| &it.partitions.hot);
+        let hot = hot.filter(|it| !it.is_empty()).into_iter();
+        hot.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
+    }
+
+    fn will_change(&self, unit: Unit<'_>) -> bool {
+        let changing = self.scene.changing().filter(|it| !it.partitions.is_empty());
+        changing.is_some_and(|all| unit.iter().any(|it| all.partitions.contains(&it.index)))
     }
 
     fn current(&self, unit: Unit<'_>) -> Impact {
@@ -305,12 +346,11 @@ impl<'a> Reader<'a> {
     }
 
     /// Greater is more worth a lane. No part of it ever falls, so lanes do not take turns: lost
-    /// records, the worst impact, how early that began, a past skew, and any traffic.
+    /// records, the worst impact, how early that began, a past skew, a later change, and any traffic.
     fn rank(&self, unit: Unit<'_>) -> impl Ord + use<> {
         let scene = self.scene;
         let periods = self.periods(unit).flat_map(Periods::all);
         let worst = periods.map(|it| (it.impact, Reverse(it.from))).max();
-        let hot = scene.history().map(|it| &it.partitions.hot);
         let is_in_focus = scene.session.simulation().focus().has_topic(unit[0].topic);
         let differences = scene.demo().filter(|it| it.pairs_partition);
         let differences = differences.and_then(|it| it.differences.as_ref());
@@ -318,7 +358,8 @@ impl<'a> Reader<'a> {
             differences.and_then(|it| it.get(&self.name(unit)).copied()),
             self.has_lost_records(unit),
             worst,
-            hot.is_some_and(|hot| unit.iter().any(|it| hot.contains(&it.index))),
+            self.hot(unit).next().is_some(),
+            self.will_change(unit),
             is_in_focus,
         )
     }
@@ -373,7 +414,12 @@ impl<'a> Reader<'a> {
             bars.clear_catch_up();
         }
 
-        let harms = units.iter().flat_map(|it| self.harms(it));
+        let hot = units.iter().flat_map(|it| self.hot(it));
+        let hot = columns.impacts(hot.flat_map(|it| it.1.all())).into_iter();
+        bars.is_hot = hot.map(|it| it != Impact::None).collect();
+
+        let unread = units.iter().flat_map(|it| self.unread(it)).map(|it| &it.1);
+        let harms = units.iter().flat_map(|it| self.harms(it)).chain(unread);
         let harms = columns.impacts(harms.flat_map(Periods::all));
         for (impact, harm) in bars.impacts.iter_mut().zip(harms) {
             *impact = harm.max(*impact);
@@ -409,6 +455,11 @@ impl<'a> Reader<'a> {
             let fitting = forms.iter().find(|it| text::width(it) <= cells);
             let text = fitting.unwrap_or(&forms[1]).clone();
             line.push_span(Span::styled(text, theme.styles.tone.bad));
+        } else if let Some(group) = self.absent_reader(unit) {
+            let name = text::visible(names::group(self.scene.config(), group));
+            let text = Some(format!("not read by {name}")).filter(|it| text::width(it) <= cells);
+            let text = text.unwrap_or_else(|| "not read".to_owned());
+            line.push_span(Span::styled(text, theme.styles.tone.warn));
         } else {
             let has_note = NOTE_CELLS + BAR_CELLS_BESIDE_NOTE <= cells;
             let bar = BarRow {
@@ -419,7 +470,7 @@ impl<'a> Reader<'a> {
                 }),
                 mean: topic
                     .filter(|it| it.partitions > 1 && it.total > 0.0)
-                    .map(|it| it.total / it.partitions as f64),
+                    .map(Topic::mean),
                 is_hot: false,
                 is_marked: false,
                 note: None,
@@ -435,6 +486,44 @@ impl<'a> Reader<'a> {
             key: Some(self.key(unit)),
             ..Lane::new(name, vec![line], self.bars(&[unit], [&[unit], &[]]))
         }
+    }
+
+    /// The group that is not reading a single partition now.
+    fn absent_reader(&self, unit: Unit<'_>) -> Option<GroupIndex> {
+        let (group, periods) = self.unread(unit).next().filter(|_| !self.by_topic)?;
+        (self.scene.history()?.current(periods) != Impact::None).then_some(*group)
+    }
+
+    /// The hottest partition so far with its peak, in full and without its key.
+    fn hottest(&self) -> Vec<Line<'static>> {
+        let scene = self.scene;
+        let theme = scene.theme();
+        let all = scene
+            .history()
+            .into_iter()
+            .flat_map(|it| &it.partitions.hot);
+        let all = all.filter(|it| scene.topic().is_none_or(|own| own == it.0.name().topic));
+        let Some((&partition, (peak, _))) =
+            all.max_by(|a, b| a.1.0.factor.total_cmp(&b.1.0.factor))
+        else {
+            return Vec::new();
+        };
+        let name = names::partition(scene.config(), partition);
+        let factor = format!("peak {:.1}{}", peak.factor, theme.glyphs.times);
+        let key = peak.key.as_ref().filter(|_| !scene.is_secret()).map(|it| {
+            let key = key_text(it);
+            let key = text::fit(&key, KEY_CELLS_MAX, theme.glyphs.ellipsis);
+            format!("hot key {key} in {name}, {factor}")
+        });
+        let texts = key.into_iter().chain([format!("hot {name}, {factor}")]);
+        texts
+            .map(|it| {
+                Line::from(Span::styled(
+                    text::visible(&it).into_owned(),
+                    theme.styles.chart.hot,
+                ))
+            })
+            .collect()
     }
 
     /// Why partitions are unavailable, or that they have lost records: in full and in brief.
@@ -471,9 +560,10 @@ impl<'a> Reader<'a> {
         let load = topic.and_then(|it| it.load.as_ref().filter(|load| load.is_current()));
         match (load.and_then(|it| it.hot(unit[0].index)), unit[0].leader) {
             _ if self.by_topic => theme.dim(format!(" {}{}", theme.glyphs.times, unit.len())),
-            (Some(hot), _) => {
-                let text = format!(" hot {:.1}{}", hot.factor, theme.glyphs.times);
-                Span::styled(text, theme.styles.text.strong)
+            (Some(_), _) => {
+                let factor = topic.map_or(0.0, |it| self.value(unit) / it.mean());
+                let text = format!(" hot {factor:.1}{}", theme.glyphs.times);
+                Span::styled(text, theme.styles.chart.hot)
             }
             (None, leader) => {
                 let name = leader.map(|it| names::broker(self.scene.config(), it));
@@ -523,7 +613,9 @@ impl<'a> Reader<'a> {
     fn values(&self) -> Vec<Line<'static>> {
         let theme = self.scene.theme();
         let busy = self.topics.values().filter(|it| it.total > 0.0);
-        let ratios = busy.filter_map(|it| Some(it.load.as_ref()?.spread.max_over_mean));
+        let ratios = busy
+            .filter(|it| it.load.is_some())
+            .map(|it| it.longest / it.mean());
         let skew = ratios
             .reduce(f64::max)
             .map(|it| Line::from(vec![theme.dim("max/mean "), theme.plain(number::ratio(it))]));
@@ -539,9 +631,22 @@ impl<'a> Reader<'a> {
             Line::from(parts.collect::<Vec<_>>().join(&Span::raw("   ")))
         };
         let mut values = Vec::new();
-        for legend in self.segments.brief_legends() {
-            values.push(join(&[Some(&legend), skew.as_ref(), Some(&scale)]));
-            values.push(join(&[Some(&legend), skew.as_ref()]));
+        let hottest = self.hottest();
+        let legends = self.segments.brief_legends();
+        let hot = hottest.last();
+        for [skew, scale] in [
+            [skew.as_ref(), Some(&scale)],
+            [
+                skew.as_ref().filter(|_| hot.is_none()),
+                hot.and(Some(&scale)),
+            ],
+        ] {
+            values.extend(legends.iter().map(|it| join(&[Some(it), hot, skew, scale])));
+        }
+        for hot in &hottest {
+            values.push(join(&[Some(hot), skew.as_ref(), Some(&scale)]));
+            values.push(join(&[Some(hot), skew.as_ref()]));
+            values.push(hot.clone());
         }
         values.push(join(&[skew.as_ref(), Some(&scale)]));
         values.push(scale);

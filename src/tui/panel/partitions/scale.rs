@@ -5,7 +5,7 @@ use crate::insight::measurement::history::History;
 use crate::insight::observation::load_scale::{LoadScale, Peak};
 use crate::sim::view::PartitionView;
 use crate::tui::scene::Scene;
-use crate::tui::widget::chart::nice_top;
+use crate::tui::widget::scale::nice_top;
 
 /// A full bar is this many times the expected peak.
 const HEADROOM: f64 = 1.25;

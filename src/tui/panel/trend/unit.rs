@@ -2,7 +2,7 @@
 
 use crate::kafka::metric_name::MetricUnit;
 use crate::text::number;
-use crate::tui::widget::chart::{bytes_top, nice_top};
+use crate::tui::widget::scale::{bytes_top, nice_top};
 
 pub(in crate::tui::panel) fn label(unit: MetricUnit) -> fn(f64) -> String {
     match unit {

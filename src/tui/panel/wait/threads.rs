@@ -1,8 +1,6 @@
 //! The thread list of the dashboard's expanded wait pane: whether each application thread of a
 //! producer is working or blocked, and on what.
 
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -10,59 +8,18 @@ use crate::command::screen::pane::Pane;
 use crate::insight::observation::names;
 use crate::sim::fact::BlockedOn;
 use crate::sim::ids::ProducerIndex;
-use crate::sim::view::{ThreadState, ThreadView};
+use crate::sim::view::{ProducerView, ThreadState, ThreadView};
 use crate::text::number;
-use crate::tui::layout::below;
-use crate::tui::panel::{list, whole};
 use crate::tui::scene::Scene;
-use crate::tui::state::listing::Listing;
-use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 
-/// One line for each thread of the shown producer. Only the expanded pane has them.
-pub(crate) fn lines(scene: &Scene<'_>) -> Vec<Line<'static>> {
-    let Some(producer) = scene.producer().filter(|_| scene.is_expanded()) else {
-        return Vec::new();
-    };
-    let threads = scene.view(producer).threads;
+/// One line for each thread that passes the pane's filter.
+pub(super) fn lines(scene: &Scene<'_>, view: &ProducerView) -> Vec<Line<'static>> {
+    let threads = view.threads.iter().enumerate();
     threads
-        .iter()
-        .enumerate()
-        .map(|(number, thread)| line(scene, (producer, number), thread))
+        .map(|(number, thread)| line(scene, (view.index, number), thread))
         .filter(|line| scene.shows(Pane::Wait, || line.to_string()))
         .collect()
-}
-
-pub(crate) const fn listing(lines: &[Line<'_>]) -> Listing {
-    if lines.is_empty() {
-        Listing::None
-    } else {
-        Listing::Lines
-    }
-}
-
-/// The height of the list at the bottom of `area`, with the blank line above it.
-fn height(lines: &[Line<'_>], area: Rect) -> u16 {
-    let wanted = u16::try_from(lines.len()).unwrap_or(u16::MAX);
-    wanted.saturating_add(1).min(area.height / 3)
-}
-
-pub(crate) fn extent(lines: &[Line<'_>], area: Rect) -> Extent {
-    if lines.is_empty() {
-        return whole(area);
-    }
-    list(lines.len(), height(lines, area).saturating_sub(1))
-}
-
-/// Draws the list from line `first` on, and returns the area above it.
-pub(crate) fn draw(lines: &[Line<'_>], first: u16, mut area: Rect, buffer: &mut Buffer) -> Rect {
-    if !lines.is_empty() {
-        let first = usize::from(first.min(extent(lines, area).scroll_max()));
-        let top = area.height - height(lines, area);
-        text::put_lines(buffer, below(area, top.saturating_add(1)), &lines[first..]);
-        area.height = top;
-    }
-    area
 }
 
 fn line(

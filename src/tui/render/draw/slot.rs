@@ -1,5 +1,4 @@
-//! Draws one slot of the dashboard: its title, its pane, lanes in any spare lines and, in a
-//! forked run, a row comparing it with the other branch.
+//! Draws one slot of the dashboard: its title, its pane, and lanes in any spare lines.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -12,7 +11,7 @@ use crate::command::screen::view::View;
 use crate::insight::observation::names;
 use crate::tui::layout::{Slot, below, right_of};
 use crate::tui::panel::lanes::summary;
-use crate::tui::panel::{self, Panel, difference, trend};
+use crate::tui::panel::{self, Panel, trend};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::Direction;
 use crate::tui::state::panes::RowKey;
@@ -23,7 +22,7 @@ use crate::tui::widget::frame::{Title, inside};
 /// Draws a slot's title and content. The caller has drawn its borders.
 pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     let pane = scene.shown(slot);
-    let area = content_area(scene, slot);
+    let area = inside(slot.outline);
     let (panel, rows) = panel::read_rows(scene, pane, area);
     (&title(scene, slot, panel.as_ref(), &rows)).render(slot.outline, buffer);
     if scene.shows_lanes(pane) {
@@ -39,14 +38,17 @@ pub(super) fn draw(buffer: &mut Buffer, slot: &Slot, scene: &Scene<'_>) {
     if scene.model.panes.is_focused(pane) {
         draw_selection(buffer, scene, &rows, panel.extent(area), area);
     }
-    if let Some(row) = difference::row(scene, pane, area.width) {
-        text::put_line(buffer, inside(slot.outline), area.height, &row);
-    }
 }
 
 /// Writes on the bottom border what the layout leaves out: values of the summary, and the keys of
-/// panes. Outside the overview, those are only the main panes.
-pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>) {
+/// panes. Outside the overview, those are only the main panes. A `cost` that its lane has no room
+/// for comes before all of them.
+pub(super) fn draw_bottom(
+    buffer: &mut Buffer,
+    slots: &[Slot],
+    cost: Option<Line<'static>>,
+    scene: &Scene<'_>,
+) {
     let body = slots.iter().map(|slot| slot.outline).reduce(Rect::union);
     let Some(body) = body.filter(|_| !scene.is_expanded() && !scene.model.is_on_call()) else {
         return;
@@ -77,12 +79,14 @@ pub(super) fn draw_bottom(buffer: &mut Buffer, slots: &[Slot], scene: &Scene<'_>
         }
     }
 
-    if !scene.has_keys() {
+    let cost_cells = cost.as_ref().map_or(0, Line::width);
+    if !scene.has_keys() || (cost.is_some() && cost_cells + line.width() > border.width.into()) {
         line = Line::default();
     }
     let x = border.width.saturating_sub(line.width() as u16);
     let keys = (line.spans.len() > 1).then_some((x, line));
-    for (x, line) in summary::brief(scene, x).into_iter().chain(keys) {
+    let values = cost.map_or_else(|| summary::brief(scene, x), |it| vec![(0, it)]);
+    for (x, line) in values.into_iter().chain(keys) {
         let area = right_of(border, x);
         let width = area.width.min(line.width() as u16);
         buffer.set_style(Rect { width, ..area }, Style::reset());
@@ -118,17 +122,9 @@ fn draw_selection(
     }
 }
 
-/// The inside of a slot, less a row for the fork comparison if there is room for one.
-pub(super) fn content_area(scene: &Scene<'_>, slot: &Slot) -> Rect {
-    let mut area = inside(slot.outline);
-    let is_compared = scene.model.fork.is_some() && !scene.shows_lanes(scene.shown(slot));
-    area.height -= u16::from(is_compared && area.height > 1);
-    area
-}
-
 fn title<'a>(scene: &Scene<'a>, slot: &Slot, panel: &dyn Panel, rows: &[RowKey]) -> Title<'a> {
     let pane = scene.shown(slot);
-    let inside = content_area(scene, slot);
+    let inside = inside(slot.outline);
     let mut name = if slot.panes.len() > 1 {
         tabs(scene, slot, pane)
     } else {

@@ -4,6 +4,7 @@
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
 use crate::compact::SortedSet;
+use crate::insight::measurement::history::Level;
 use crate::insight::observation::metrics::sampler::pressure::COMPARED_MAX;
 use crate::insight::observation::overview::board::Table;
 use crate::tui::layout::Wants;
@@ -111,6 +112,14 @@ impl Scene<'_> {
             is_maintenance: self.session.maintenance().is_some(),
             is_comparison: self.is_comparison(),
             producers: None,
+            changing: self.changing().map(|it| {
+                let lanes = |level| it.levels.contains(&level).into();
+                [
+                    lanes(Level::Fill),
+                    lanes(Level::Wait),
+                    cells(it.partitions.len()),
+                ]
+            }),
         };
         // On call, only what Prometheus has scraped may decide.
         let Some(board) = self.session.board() else {

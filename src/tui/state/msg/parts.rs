@@ -34,7 +34,7 @@ use crate::tui::state::panes::RowKey;
 use crate::tui::state::prompt::Prompt;
 use crate::tui::state::scroll::{Extent, Scroll};
 use crate::tui::state::sheet::Sheet;
-use crate::tui::state::what_if::{Relation, Replay};
+use crate::tui::state::what_if::{Relation, Replay, WhatIf};
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum CardMsg {
@@ -45,6 +45,7 @@ pub(crate) enum CardMsg {
     Show(Box<EndCard>),
     /// Move the selection by this many choices.
     Select(isize),
+    Unfold,
     Choose,
     /// The selected suggestion is replaying.
     Trying,
@@ -290,6 +291,8 @@ pub(crate) enum WhatIfMsg {
     Compared(Option<String>),
     /// The session is the previous run again.
     Undone,
+    /// That run is this earlier what-if.
+    Resumed(WhatIf),
     /// The two runs are the branches of an ordinary fork, and this one has the focus.
     Forked(Branch),
 }

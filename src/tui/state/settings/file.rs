@@ -90,6 +90,9 @@ pub fn write(path: &Path, text: &str) -> io::Result<()> {
         .map_err(|error| error.cause)
 }
 
+/// Keys of format 1 for parts that the dashboard does not have.
+const WITHOUT_EFFECT: [&str; 3] = ["marker", "styles.chart.truth", "styles.chart.threshold"];
+
 type SourceSpan = Option<Range<usize>>;
 
 struct Problem {
@@ -176,7 +179,8 @@ struct Reader {
 
 impl Reader {
     fn root(&mut self, table: &dyn TableLike) {
-        let entries = entries(table, "");
+        let mut entries = entries(table, "");
+        entries.retain(|it| !WITHOUT_EFFECT.contains(&it.name.as_str()));
         for entry in &entries {
             let read = match entry.name.split_once('.') {
                 None => self.setting(entry),

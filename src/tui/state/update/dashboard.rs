@@ -54,7 +54,7 @@ pub(super) fn update(model: &mut Model, msg: Msg) -> Option<Task> {
         Msg::SeekBack | Msg::AlwaysSeekBack => Some(seek_by_step(model, Moment::Earlier)),
         Msg::SeekAhead | Msg::AlwaysSeekAhead => Some(seek_by_step(model, Moment::Later)),
         Msg::NextCaption => Some(Task::SkipToCaption),
-        Msg::NextView => (model.panes.views != 1).then_some(Task::NextView),
+        Msg::NextView => Some(Task::NextView),
         Msg::Differences => Some(Task::ListDifferences),
         Msg::Undo if model.has_direct_controls() => Some(Task::Undo),
         Msg::Undo => Some(Task::UndoWhatIf),

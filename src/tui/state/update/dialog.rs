@@ -102,7 +102,10 @@ pub(super) fn update(model: &mut Model, message: DialogMsg, session: &Session) -
             Ok(None)
         }
         DialogMsg::Applied => {
-            model.footer.notice = None;
+            // The controls show the change, but not what it has dropped.
+            if session.last_change().is_none_or(|it| it.dropped.is_empty()) {
+                model.footer.notice = None;
+            }
             if let Kind::Controls(controls) = &mut model.dialog.as_mut()?.kind {
                 for edit in std::mem::take(&mut controls.edits) {
                     controls

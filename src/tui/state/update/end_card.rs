@@ -22,6 +22,7 @@ pub(super) fn claim(model: &Model, msg: &Msg) -> Option<CardMsg> {
     Some(match msg {
         Msg::Scroll(Scroll::Up) => CardMsg::Select(-1),
         Msg::Scroll(Scroll::Down) => CardMsg::Select(1),
+        Msg::EndCard if model.end_card()?.is_folded => CardMsg::Unfold,
         Msg::Close | Msg::EndCard => CardMsg::Close,
         Msg::Open => CardMsg::Choose,
         Msg::Runbook => CardMsg::Replay,
@@ -61,7 +62,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
             let is_undisturbed =
                 model.layer == Layer::None && model.dialog.is_none() && model.tour.is_none();
             let opens = model.front_end.opens_end_card && obstacle(model).is_none();
-            return (opens && is_undisturbed).then_some(Task::OpenEndCard);
+            return (opens && is_undisturbed).then_some(Task::OpenEndCard(true));
         }
         CardMsg::Show(card) => {
             clear_notice(model);
@@ -74,6 +75,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
                 .saturating_add_signed(steps)
                 .min(card.choices.len() - 1);
         }
+        CardMsg::Unfold => open(model)?.is_folded = false,
         CardMsg::Choose => {
             let card = model.end_card()?;
             return match card.choices[card.selected].step.clone() {
@@ -85,6 +87,7 @@ pub(super) fn update(model: &mut Model, message: CardMsg, session: &Session) -> 
         CardMsg::Trying => {
             let card = open(model)?;
             card.is_trying = true;
+            card.is_folded = false;
             card.comparison = None;
         }
         CardMsg::Compared(comparison) => {
@@ -136,7 +139,7 @@ pub(super) fn request(model: &mut Model) -> Option<Task> {
     }
     model.dialog = None;
     if model.playback.life == Life::Over {
-        return Some(Task::OpenEndCard);
+        return Some(Task::OpenEndCard(false));
     }
     model.end_card = CardState::Wanted;
     dashboard::update(model, Msg::Seek(Target::Moment(Moment::End)))

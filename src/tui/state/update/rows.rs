@@ -23,13 +23,15 @@ pub(super) fn open(model: &mut Model, session: &Session) -> Option<Task> {
         }
         Some(RowKey::Producers(index, _)) => {
             model.panes.pin(index.into());
-            model.panes.detail = Detail::Dashboard;
-            model.focus_on(Pane::Fill);
+            model.open_in(Pane::Fill, |model| {
+                model.panes.detail = Detail::Dashboard;
+                model.focus_on(Pane::Fill);
+            });
         }
         Some(RowKey::Partition(_))
             if model.has_direct_controls() && model.panes.focus != Pane::Markers =>
         {
-            model.show(Pane::Markers, View::Log);
+            model.open_in(Pane::Markers, |it| it.show(Pane::Markers, View::Log));
         }
         Some(key @ RowKey::Event(..)) => return Some(Task::OpenEvent(key)),
         Some(RowKey::Warning(index)) => {

@@ -44,6 +44,12 @@ pub(super) fn update(model: &mut Model, message: WhatIfMsg, session: &Session) {
                 resume(model, replay);
             }
         }
+        WhatIfMsg::Resumed(what_if) => {
+            model.what_if = Some(WhatIf {
+                replay: None,
+                ..what_if
+            });
+        }
         WhatIfMsg::Forked(focus) => {
             model.what_if = None;
             model.fork = Some(focus);

@@ -160,10 +160,9 @@ const fn colored(palette: &Palette) -> Styles {
         },
         chart: ChartStyles {
             axis: palette.quiet,
-            reading: PLAIN.fg(palette.accent),
-            truth: PLAIN.fg(palette.soft),
+            reading: PLAIN.fg(palette.soft),
+            hot: PLAIN.fg(palette.soft),
             fault: PLAIN.fg(palette.bad),
-            threshold: palette.quiet,
         },
     }
 }
@@ -200,9 +199,8 @@ const MONO: Styles = Styles {
     },
     chart: ChartStyles {
         axis: DIM,
-        reading: BOLD,
-        truth: DIM,
+        reading: DIM,
+        hot: PLAIN,
         fault: PLAIN,
-        threshold: DIM,
     },
 };

@@ -16,7 +16,7 @@ pub struct Styles {
     pub tone: ToneStyles,
     /// The batch states within `buffer.memory`.
     pub buffer: BufferStyles,
-    /// Charts.
+    /// Lanes.
     pub(crate) chart: ChartStyles,
 }
 
@@ -80,24 +80,22 @@ pub struct BufferStyles {
     pub(crate) free: Style,
 }
 
-/// Chart styles.
+/// The styles of lanes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ChartStyles {
     /// Axes and their labels.
     pub(crate) axis: Style,
     /// A metric as the real client would report it.
     pub(crate) reading: Style,
-    /// The true value, which only the simulator knows.
-    pub(crate) truth: Style,
+    /// A partition while it is hot.
+    pub(crate) hot: Style,
     /// Faults.
     pub fault: Style,
-    /// Thresholds.
-    pub(crate) threshold: Style,
 }
 
 impl Styles {
     /// Every style, under the name that the configuration file has for it.
-    pub fn named(&mut self) -> [(&'static str, &mut Style); 26] {
+    pub fn named(&mut self) -> [(&'static str, &mut Style); 25] {
         [
             ("screen", &mut self.screen),
             ("text.plain", &mut self.text.plain),
@@ -122,9 +120,8 @@ impl Styles {
             ("buffer.free", &mut self.buffer.free),
             ("chart.axis", &mut self.chart.axis),
             ("chart.reading", &mut self.chart.reading),
-            ("chart.truth", &mut self.chart.truth),
+            ("chart.hot", &mut self.chart.hot),
             ("chart.fault", &mut self.chart.fault),
-            ("chart.threshold", &mut self.chart.threshold),
         ]
     }
 }

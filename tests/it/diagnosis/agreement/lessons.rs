@@ -163,7 +163,7 @@ fn the_quota_warning_lasts_until_the_quota_is_raised() {
 }
 
 #[test]
-fn a_buffer_spike_stays_in_the_fill_chart_and_in_its_lane() {
+fn a_buffer_spike_stays_in_its_lane_at_any_height() {
     let stage = stage(
         "scenario = { title = 'Spike', duration = '900s' }
         cluster.brokers = 1
@@ -175,12 +175,14 @@ fn a_buffer_spike_stays_in_the_fill_chart_and_in_its_lane() {
         load = [{ topic = 't', rate = 100, records = 1500, value = { bytes = 10000 } }]",
     );
     // The cut holds 1 to 1.5 s of records, each in a batch of 16 KiB: 1.6 to 2.4 of 4 MiB.
-    let mut stage = stage.at(900.0);
+    let stage = stage.at(900.0);
     // That is more than one of the lane's four or more rows.
     let screen = stage.text();
     let (_, lane) = screen.split_once("1 Accumulator fill").expect(&screen);
     assert!(lane.split('├').next().unwrap().contains("│█"), "{screen}");
-    let (text, _) = texts(&mut stage, Pane::Fill);
-    let (_, chart) = text.split_once("4.0 MiB┤").expect(&text);
-    assert!(chart.split('└').next().unwrap().contains('▓'), "{text}");
+    let screen = stage.type_in("1e").text();
+    assert!(
+        screen.matches("│ █").count() + screen.matches("│█").count() > 3,
+        "{screen}"
+    );
 }

@@ -156,7 +156,7 @@ fn a_fault_that_no_setting_prevents_is_played_once_and_a_long_healthy_end_is_lef
 
     let last = last_screen(&recording);
     assert!(!last.contains(" before "), "{last}");
-    assert!(found(r"now ([\d.]+)s", last).parse::<f64>().unwrap() < 60.0);
+    assert!(found(r"now (\d+):", last) == "0", "{last}");
 }
 
 #[test]

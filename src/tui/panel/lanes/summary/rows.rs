@@ -12,8 +12,8 @@ use crate::sim::ids::{GroupIndex, ProducerIndex};
 use crate::text::number;
 use crate::tui::panel::lanes::{LABEL_CELLS, latency, mean};
 use crate::tui::style::text;
-use crate::tui::widget::chart::nice_top;
 use crate::tui::widget::lane::Scale;
+use crate::tui::widget::scale::nice_top;
 
 /// A rate may exceed its schedule by this factor before the scale grows.
 const RATE_TOLERANCE: f64 = 1.2;
@@ -24,11 +24,11 @@ fn with_subject(text: String, subject: Option<&str>) -> Vec<String> {
     named.into_iter().chain([text]).collect()
 }
 
-/// Ever fewer of the clauses, with an ellipsis for those left out: `9 lost, 4 failed, …`.
-fn lists(clauses: &[String], ellipsis: &str) -> Vec<String> {
+/// Ever fewer of the clauses, with the number of those left out: `9 lost, 4 failed +2`.
+pub(super) fn lists(clauses: &[String]) -> Vec<String> {
     let list = |count: usize| match clauses.len() - count {
         0 => clauses.join(", "),
-        _ => format!("{}, {ellipsis}", clauses[..count].join(", ")),
+        more => format!("{} +{more}", clauses[..count].join(", ")),
     };
     (1..=clauses.len()).rev().map(list).collect()
 }
@@ -75,7 +75,9 @@ impl Reader<'_> {
         let is_paced = simulated(simulation).all(|it| !simulation.is_unpaced(it));
         if is_paced && !session.is_live() && !self.scene.is_scripted() {
             let offered = number::signed_count(self.history.offered);
-            row.values.push(format!("{acked} of {offered}"));
+            let has_load = self.history.offered >= 0.5;
+            row.values
+                .extend(has_load.then(|| format!("{acked} of {offered}")));
         }
         row.values.push(acked);
         row
@@ -103,17 +105,25 @@ impl Reader<'_> {
             return row;
         };
         row.worst = impact;
-        let ellipsis = self.scene.theme().glyphs.ellipsis;
-        row.summaries = lists(&clauses, ellipsis);
-        // Beside another run, the ellipsis gives way if the label then fits.
+        row.summaries = lists(&clauses);
+        // Beside another run, that number gives way if the label then fits.
         let shortest = row.summaries.last().cloned();
-        let forms = row.summaries.iter().chain([first]).cloned();
-        row.results = forms.chain(shortest).collect();
+        row.summaries.push(first.clone());
+        row.results = row.summaries.iter().cloned().chain(shortest).collect();
 
         let all = row.summaries[0].clone();
-        if !rest.is_empty() && self.space.text_cells < LABEL_CELLS as u16 + 2 + text::width(&all) {
-            row.values = vec![first.clone()];
-            row.notes = lists(rest, ellipsis);
+        let cells = self.space.text_cells.saturating_sub(LABEL_CELLS as u16 + 2);
+        if !rest.is_empty() && cells < text::width(&all) {
+            let mut lines = vec![first.clone()];
+            for clause in rest {
+                let last = lines.last_mut();
+                match last.filter(|it| text::width(it) + 2 + text::width(clause) <= cells) {
+                    Some(line) => *line = format!("{line}, {clause}"),
+                    None => lines.push(clause.clone()),
+                }
+            }
+            row.rest = lines.split_off(1);
+            row.values = lines;
             return row;
         }
 
@@ -186,6 +196,10 @@ impl Reader<'_> {
         };
         row.values = with_subject(value, subject(track.last));
         if let Some(peak) = track.peak {
+            let peak = Point {
+                impact: peak.impact,
+                ..self.history.most_unread
+            };
             let subject = subject(peak).filter(|_| config.groups.len() > 1);
             row.results = with_subject(format!("peak {}", records(peak)), subject);
             if is_past(peak, track.last) {

@@ -155,9 +155,15 @@ impl Row<'_> {
         let ends = view.steps.iter().map(|step| (step.at, step.ended_by));
         let ends = ends.chain(last.map(|abort| (abort.at, abort.by)));
         // Of the producers that share an id, only the owner has the abort in its lane.
+        let producers = scene.config().producers.iter();
+        let is_shared = producers
+            .filter(|it| it.client.transactional_id() == id)
+            .count()
+            > 1;
         let is_own = |at: SimTime| {
             let mut aborts = self.lane.runs(Activity::Abort).iter();
             matches!(self.subject, Subject::Coordinator(_))
+                || !is_shared
                 || aborts.any(|run| run.from == at || run.to == at)
         };
         ends.filter(|&(at, by)| by == Some(EndedBy::Timeout) && is_own(at))

@@ -7,12 +7,12 @@ use ratatui::layout::Rect;
 use super::strip::{Bins, Detail, Strip};
 use crate::compact::Sort;
 use crate::sim::time::SimTime;
-use crate::text::clock::Clock;
 use crate::text::number;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::chart::TimeAxis;
-use crate::tui::widget::timeline::Mark;
+use crate::tui::widget::time_axis::Mark;
+use crate::tui::widget::time_axis::TimeAxis;
 
 /// Fractions of a cell, in which the width of a quiet bin is measured.
 const CELL: usize = 32;
@@ -95,7 +95,7 @@ impl Scale {
             return TimeAxis {
                 theme,
                 window,
-                clock: Clock::default(),
+                clock: RunClock::default(),
                 marks,
             }
             .draw(area, buffer);

@@ -1,16 +1,17 @@
-//! The time axis of the chart widget: ticks, labels and event marks. In a single row, labels make
+//! A time axis: ticks, labels and event marks. In a single row, labels make
 //! way for marks.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
+use ratatui::style::Style;
 
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::clock::Clock;
 use crate::text::number;
 use crate::tui::state::zoom::TimeWindow;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::timeline::{Mark, MarkKind};
 
 /// Cells per tick, at least.
 const TICK_CELLS: u16 = 7;
@@ -19,10 +20,44 @@ const DAY_MS: u64 = 86_400_000;
 /// The joint with lines to the left, right and bottom.
 const TICK_JOINT: usize = 0b1110;
 
+/// A marked event on a time axis.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Mark {
+    /// The simulated time of the event.
+    pub at: SimTime,
+    /// The kind of event.
+    pub kind: MarkKind,
+}
+
+/// The kind of event that a mark represents.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MarkKind {
+    /// A fault, or another command.
+    Fault,
+    /// An error that affects records, such as a refused send or a failed batch.
+    Harm,
+    /// An alert fired.
+    Page,
+    /// A step of the playbook opened.
+    Step,
+}
+
+impl MarkKind {
+    /// Its glyph and style.
+    pub const fn look(self, theme: &Theme) -> (&'static str, Style) {
+        match self {
+            Self::Fault => (theme.glyphs.fault, theme.styles.chart.fault),
+            Self::Harm => (theme.glyphs.alert, theme.styles.tone.warn),
+            Self::Page => ("!", theme.styles.tone.bad),
+            Self::Step => (theme.glyphs.step, theme.styles.text.accent),
+        }
+    }
+}
+
 pub(crate) struct TimeAxis<'a> {
     pub(crate) theme: &'a Theme,
     pub(crate) window: TimeWindow,
-    pub(crate) clock: Clock,
+    pub(crate) clock: RunClock,
     pub(crate) marks: &'a [Mark],
 }
 
@@ -44,9 +79,9 @@ impl TimeAxis<'_> {
 
     /// Round times and their labels. They are round times of day, if the clock shows those.
     fn ticks(&self, width: u16) -> Vec<(SimTime, String)> {
-        let Clock(Some(epoch_ms)) = self.clock else {
+        let Clock(Some(epoch_ms)) = self.clock.day else {
             let ticks = self.window.ticks((width / TICK_CELLS).max(1)).into_iter();
-            return ticks.map(|at| (at, number::moment(at))).collect();
+            return ticks.map(|at| (at, self.clock.short(at))).collect();
         };
         let offset = SimSpan::from_millis(epoch_ms as u64 % DAY_MS);
         let day = TimeWindow {
