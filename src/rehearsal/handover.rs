@@ -33,6 +33,7 @@ use crate::sim::Simulation;
 use crate::sim::config::Peer;
 
 pub(crate) use crate::sim::command::property::Property;
+pub(crate) use effects::Effect;
 pub(crate) use harm::{Harm, NEW_PARTITIONS_ADVICE, Risk};
 pub(crate) use outage::OutageWatch;
 pub(crate) use pauses::Pauses;

@@ -1,7 +1,12 @@
 //! The command log: everything that the operator did in a run. The engine's input, the playbook's
 //! progress and the score are all derived from it.
 
+use std::borrow::Cow;
 use std::sync::Arc;
+
+use crate::compact::SortedMap;
+use crate::rehearsal::handover;
+use crate::sim::command::property::{Property, Value};
 
 use super::handover::Impact;
 use crate::sim::command::operation::meaning::Meaning;
@@ -16,8 +21,8 @@ const ENTRIES_MAX: usize = 10_000;
 
 const TAKEN_OVER: &str = "the team found the fault repaired already, and changed nothing";
 const PARTLY_TAKEN_OVER: &str = "the team found a part repaired already, and worked on the rest";
-const OUTDATED: &str = "the team had no repair to make before your change on its side, and has not \
-                        looked since";
+const BROKEN_AGAIN: &str = "the team left the repair to you, and you have undone yours since";
+const BROKEN_SINCE: &str = "That was before your own command caused a fault on our side.";
 
 /// One command or key press.
 #[derive(Clone, Debug)]
@@ -230,30 +235,41 @@ impl CommandLog {
         self.taken_over(entry) == entry.scheduled.len().max(1)
     }
 
-    /// Whether a team that has found no fault replies after the operator has changed its side.
-    fn is_outdated(&self, request: &Entry, reply: SimTime) -> bool {
-        let team = request.team();
+    /// The operator's last change of each property between a request to a team and its `reply`.
+    fn changes_before(&self, request: &Entry, reply: SimTime) -> SortedMap<&Property, &Value> {
         let later = self
-            .until(reply)
+            .entries
             .iter()
             .skip_while(|it| !std::ptr::eq(*it, request));
-        let own = later.filter(|it| it.team().is_none());
-        team.is_some()
-            && request.scheduled.is_empty()
-            && request.impact.reported.is_empty()
-            && own
-                .flat_map(|it| it.impact.changes())
-                .any(|it| Some(it.property.owner()) == team)
+        let own =
+            later.filter(|it| it.team().is_none() && it.done_at().is_some_and(|it| it < reply));
+        let changes = own.flat_map(|it| it.impact.changes());
+        changes.map(|it| (&it.property, &it.after)).collect()
     }
 
-    /// When a delayed action or an escalation ends, and the message shown then.
-    pub(crate) fn completion<'a>(&self, entry: &'a Entry) -> Option<(SimTime, &'a str)> {
+    /// When a delayed action or an escalation ends, and the message shown then. A team has looked
+    /// when it was asked, so its reply says what the operator has changed meanwhile.
+    pub(crate) fn completion<'a>(&self, entry: &'a Entry) -> Option<(SimTime, Cow<'a, str>)> {
         let (at, message) = entry.completion.as_ref()?;
+        let Some(team) = entry.team() else {
+            return Some((*at, message.into()));
+        };
+        let changes = self.changes_before(entry, *at);
+        let is_undone = |repair: &handover::Effect| {
+            let value = changes.get(&repair.property);
+            value.is_some_and(|&it| *it != repair.after && (it.is_fault() || *it == repair.before))
+        };
+        let is_new_fault = |(property, value): (&&Property, &&Value)| {
+            value.is_fault()
+                && property.owner() == team
+                && !entry.impact.reported.contains(property)
+        };
         let message = match self.taken_over(entry) {
-            0 if self.is_outdated(entry, *at) => OUTDATED,
-            0 => message,
-            _ if self.is_taken_over(entry) => TAKEN_OVER,
-            _ => PARTLY_TAKEN_OVER,
+            0 if changes.iter().any(is_new_fault) => format!("{message} {BROKEN_SINCE}").into(),
+            0 => message.into(),
+            _ if entry.impact.changes().any(is_undone) => BROKEN_AGAIN.into(),
+            _ if self.is_taken_over(entry) => TAKEN_OVER.into(),
+            _ => PARTLY_TAKEN_OVER.into(),
         };
         Some((*at, message))
     }

@@ -6,6 +6,8 @@ mod escalate;
 mod handover;
 mod progress;
 
+use std::borrow::Cow;
+
 use super::Session;
 use super::until::Stride;
 use crate::command::tools::FOREGROUND_MAX;
@@ -181,7 +183,7 @@ impl Session {
         let lists = self.spec.attempt.replies == Replies::InOutput;
         for (at, message) in self.completions().filter(|(at, _)| lists && from < *at) {
             let time = (self.mode() == Mode::Operator).then(|| self.clock().time(at) + " ");
-            output.add_line(&(time.unwrap_or_default() + &escaped(message)));
+            output.add_line(&(time.unwrap_or_default() + &escaped(&message)));
         }
         if let Some(note) = self.outstanding().filter(|_| lists) {
             output.add_line(&note);
@@ -191,15 +193,16 @@ impl Session {
 
     /// The completion messages of delayed actions so far and the
     /// reminder of a handover, with their times.
-    pub(crate) fn completions(&self) -> impl Iterator<Item = (SimTime, &str)> {
+    pub(crate) fn completions(&self) -> impl Iterator<Item = (SimTime, Cow<'_, str>)> {
         let log = self.command_log();
         let all = log
             .entries()
             .iter()
             .filter_map(|it| log.completion(it))
             .filter(|&(at, _)| at <= self.now());
+        let reminder = self.rehearsal().and_then(Rehearsal::reminder);
         let mut due: Vec<_> = all
-            .chain(self.rehearsal().and_then(Rehearsal::reminder))
+            .chain(reminder.map(|(at, it)| (at, it.into())))
             .collect();
         due.stable_sort_by_key(|it| it.0);
         due.into_iter()

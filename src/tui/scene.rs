@@ -15,7 +15,6 @@ use std::fmt;
 use crate::command::screen::Branch;
 use crate::command::screen::pane::Pane;
 use crate::insight::measurement::history::History;
-use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::metrics::{Metric, PartitionMetric, TopicMetric};
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::Bound;
@@ -432,19 +431,6 @@ impl<'a> Scene<'a> {
             .producer()
             .filter(|one| self.settings(*one).is_none())?;
         self.view(producer).queue
-    }
-
-    /// A metric's mean for each of `cells`; empty if it is not sampled.
-    pub(crate) fn means(&self, metric: Metric, cells: u16) -> Vec<Option<f64>> {
-        let Some(series) = self.session.insight().series(metric).filter(|_| cells > 0) else {
-            return Vec::new();
-        };
-        let window = self.window();
-        series
-            .columns(window.from, window.to, usize::from(cells))
-            .iter()
-            .map(Bucket::mean)
-            .collect()
     }
 
     /// A metric's mean over the last `span`, if it is sampled and had a value.

@@ -7,7 +7,6 @@ pub(crate) mod frame;
 pub(super) mod lane;
 pub(crate) mod legend;
 pub(crate) mod scale;
-pub(crate) mod sparkline;
 pub(crate) mod table;
 pub(crate) mod time_axis;
 pub(super) mod wide_lines;

@@ -58,7 +58,7 @@ pub(crate) enum Standing {
     /// The only change in such a command.
     #[strum(to_string = "helped, as a replay shows")]
     Mitigation,
-    #[strum(to_string = "handed over")]
+    #[strum(to_string = "reported to its team")]
     HandedOver,
     Containment,
     #[strum(to_string = "part of the fix")]

@@ -215,7 +215,7 @@ impl Attempt<'_> {
         let log = self.run.command_log();
         let asked = log.entries().iter().filter(|it| it.team().is_some());
         let replies = asked.filter_map(|it| log.completion(it));
-        replies.map(|(at, reply)| Row::new(at, Kind::Step, &one_line(reply)))
+        replies.map(|(at, reply)| Row::new(at, Kind::Step, &one_line(&reply)))
     }
 
     fn inputs(&self) -> Vec<Row> {

@@ -51,7 +51,7 @@ impl Session {
         for team in TEAMS {
             let escalation = self.escalation_to(team);
             let status = match escalation.and_then(|it| self.command_log().completion(it)) {
-                Some((at, reply)) if at <= self.now() => escaped(reply),
+                Some((at, reply)) if at <= self.now() => escaped(&reply),
                 Some(_) => "investigating".to_owned(),
                 None => "not asked".to_owned(),
             };

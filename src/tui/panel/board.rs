@@ -1,11 +1,10 @@
 //! The dashboard's four main panes in operator (on-call) mode: buffer fill, wait ratio, partitions
-//! and transactions, as tables of a [`Board`]'s scraped metrics with their history.
+//! and transactions, as tables of a [`Board`]'s scraped metrics.
 //!
 //! Invariant: the scene serves only to build a pane. A pane holds only the board and UI
 //! state, so it cannot read the simulation.
 
 mod columns;
-mod history;
 pub(in crate::tui) mod lanes;
 
 use std::borrow::Cow;
@@ -23,19 +22,16 @@ use crate::tui::layout::{below, right_of};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, Order};
 use crate::tui::state::scroll::Extent;
-use crate::tui::state::zoom::TimeWindow;
-use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::{self, Column, total_cells};
-use crate::tui::widget::time_axis::Mark;
 use columns::{Cell, Spec};
 
 /// Names are shortened to no fewer cells than this.
 const NAME_CELLS_MIN: u16 = 9;
 const TEXT_CELLS_MAX: u16 = 24;
-/// Optional columns leave this many cells to the history.
-const HISTORY_CELLS: u16 = 18;
+/// Optional columns leave this many cells to the notes.
+const NOTE_CELLS: u16 = 18;
 /// From this height on, a long table leaves a third of the pane to the lanes of one row.
 const CHARTED_HEIGHT_MIN: u16 = 16;
 /// The maximum number of rows that plain mode prints.
@@ -48,15 +44,10 @@ pub(in crate::tui) struct BoardPane<'a> {
     spec: &'static Spec,
     /// The rows that pass the filter, in the order shown.
     rows: Cow<'a, [usize]>,
-    /// The metric that the rows are sorted by.
-    sorted_by: Option<BoardMetric>,
     scroll: u16,
     /// The row of the selected producer, and whether it is pinned.
     selected: Option<(usize, bool)>,
     theme: &'a Theme,
-    window: TimeWindow,
-    clock: RunClock,
-    marks: &'a [Mark],
 }
 
 /// The pane, if it shows a table of the board.
@@ -96,13 +87,9 @@ pub(in crate::tui) fn read<'a>(
         table,
         spec,
         rows,
-        sorted_by,
         scroll: scene.model.panes[pane].scroll,
         selected: selected.map(|row| (row, scene.model.panes.is_pinned())),
         theme: scene.theme(),
-        window: scene.past_window(),
-        clock: RunClock::of(scene.session),
-        marks: &scene.marks,
     })
 }
 
@@ -197,7 +184,7 @@ impl BoardPane<'_> {
                 if rows.iter().all(|&row| self.cell(cell, row).is_none()) {
                     continue;
                 }
-                if total_cells(&columns) + 1 + column.cells + HISTORY_CELLS > area.width {
+                if total_cells(&columns) + 1 + column.cells + NOTE_CELLS > area.width {
                     break;
                 }
             }
@@ -290,9 +277,11 @@ impl Panel for BoardPane<'_> {
             return;
         }
         let width = self.draw_table(rows, area, buffer);
-        self.draw_sparklines(rows, right_of(area, width + 1), buffer);
         let selected = self.selected.map(|it| it.0);
         for (line, &row) in below(area, 1).rows().zip(rows) {
+            let note = self.theme.dim(self.note(row).unwrap_or_default()).into();
+            let ellipsis = self.theme.glyphs.ellipsis;
+            text::put_line_cut(buffer, right_of(line, width + 1), 0, &note, ellipsis);
             if selected == Some(row) && self.board.len(self.table) > 1 {
                 let width = width.min(line.width);
                 highlight(buffer, self.theme, Rect { width, ..line });

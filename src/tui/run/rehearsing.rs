@@ -27,7 +27,7 @@ pub(super) fn command(session: &mut Session, command: RehearsalCommand) -> Msg {
 pub(super) fn announce_news(run: &mut Run) {
     let finished: Vec<_> = run.session.completions().collect();
     let news = finished.iter().skip(run.model.rehearsal.announced);
-    let news: Vec<_> = news.map(|(at, text)| (*at, (*text).to_owned())).collect();
+    let news: Vec<_> = news.map(|(at, text)| (*at, text.to_string())).collect();
     run.send(RehearsalMsg::Finished {
         news: news.iter().map(|(_, text)| text.clone()).collect(),
         total: finished.len(),

@@ -3,8 +3,6 @@
 
 use super::Scene;
 use crate::insight::observation::overview::board::Table;
-use crate::sim::time::SimSpan;
-use crate::tui::state::zoom::TimeWindow;
 
 impl Scene<'_> {
     /// The board's row of the selected producer.
@@ -26,15 +24,5 @@ impl Scene<'_> {
                 .position(|it| it.name == name)
         };
         named().unwrap_or(self.producer)
-    }
-
-    /// The window of the charts, without the future.
-    pub(crate) fn past_window(&self) -> TimeWindow {
-        let window = self.window();
-        let now = self.now().max(window.from + SimSpan::from_seconds(1));
-        TimeWindow {
-            to: window.to.min(now),
-            ..window
-        }
     }
 }

@@ -27,6 +27,12 @@ producer = [{ name = 'shop', load = [{ topic = 'orders', rate = 20 }] }]
 timeline = [{ at = '30s', do = 'broker kill 2,3' }]
 ";
 
+/// A goal that is out of reach, so that a game goes on.
+const ENDLESS: &str = "
+victory = [{ metric = 'controller.FencedBrokerCount', above = 5 }]
+prometheus.rules = ['builtin']
+";
+
 fn rows(debrief: &Value) -> &[Value] {
     debrief["timeline"].as_array().expect("a list")
 }
@@ -146,24 +152,31 @@ fn a_team_does_not_claim_the_repairs_of_the_operator() {
 
 #[test]
 fn a_team_does_not_call_a_fault_repaired_that_the_operator_has_brought_back() {
-    // The goal is out of reach, so that the game goes on.
-    let goal = "[[victory]]\nmetric = 'controller.FencedBrokerCount'\nabove = 5\n\
-                [prometheus]\nrules = ['builtin']";
     for (asked, reply) in [
         (50, "We have left what your commands did: broker 2 is down"),
-        (30, "before your change on its side"),
+        (30, "repaired. That was before your own command"),
+        (0, "you have undone yours since"),
     ] {
         let mut lines = [
-            (0, "broker start 2,3"),
+            (1, "broker start 2,3"),
             (40, "broker stop 2"),
             (asked, "escalate platform"),
             (120, "give-up"),
         ];
         lines.sort_unstable();
         let script = lines.map(|(at, line)| format!("at page+{at}s {line}"));
-        let debrief = two_down(&format!("{TWO_DOWN}{goal}"), &script.join("\n"), 1);
+        let debrief = two_down(&format!("{TWO_DOWN}{ENDLESS}"), &script.join("\n"), 1);
         row(&debrief, reply);
     }
+}
+
+#[test]
+fn a_command_at_the_instant_of_a_reply_does_not_change_it() {
+    let script = "at page broker start 2,3\nat page+25s escalate platform\n\
+                  at page+85s broker stop 1\nat page+2m give-up";
+    let debrief = two_down(&format!("{TWO_DOWN}{ENDLESS}"), script, 1);
+    let reply = row(&debrief, "platform team")["text"].to_string();
+    assert!(!reply.contains("your own command"), "{reply}");
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub(super) struct Spec {
     /// The number of leading columns that take priority over the history. The rest show if they
     /// fit.
     pub(super) essential: usize,
-    /// The metrics that have a history. The first is that of the lanes and the sparklines.
+    /// The metrics that have a history. The first is that of the lanes.
     pub(super) charted: &'static [BoardMetric],
     pub(super) about: &'static str,
 }

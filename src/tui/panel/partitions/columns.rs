@@ -9,7 +9,6 @@ use crate::tui::scene::Scene;
 use crate::tui::widget::table::Column;
 
 const NAME_CELLS_MIN: u16 = 9;
-pub(super) const HISTORY_CELLS: u16 = 20;
 pub(super) const PROFILE_CELLS: u16 = 12;
 /// The cells of a name, a rate and one more column, which a narrow pane has beside short bars.
 const NARROW: u16 = 29;
@@ -31,7 +30,6 @@ pub(super) enum Field {
     Lag,
     Skew,
     Profile,
-    History,
     RecordSize,
     Bytes,
     BytesBar,
@@ -54,7 +52,6 @@ impl Field {
             Self::Lag => Column::numbers("lag", 6),
             Self::Skew => Column::numbers("max/mean", 8),
             Self::Profile => Column::words("by partition", PROFILE_CELLS),
-            Self::History => Column::words("records/s over time", HISTORY_CELLS),
             Self::RecordSize => Column::numbers("per record", 10),
             Self::Bytes => Column::numbers("bytes/s", 8),
             Self::BytesBar => Column::words("", width / 7),

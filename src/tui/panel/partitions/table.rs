@@ -3,13 +3,12 @@
 use ratatui::text::Span;
 
 use super::bars::{self, BarRow, BarTable};
-use super::columns::{Field, HISTORY_CELLS, Request};
+use super::columns::{Field, Request};
 use super::notes::{self, Note, Tone};
 use super::segments::{Division, Segments};
 use super::{Row, has_markers, scale, sorted_field};
 use crate::insight::measurement::skew::load::{Hot, TopicLoad};
 use crate::insight::observation::metrics::reading::of_topic;
-use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
 use crate::sim::view::PartitionView;
 use crate::text::number;
@@ -62,8 +61,7 @@ struct Topic<'a> {
 /// What cells share.
 struct Format {
     shortener: Shortener,
-    /// The values that fill a history's cell, and a bar of bytes.
-    top: f64,
+    /// The value that fills a bar of bytes.
     bytes_top: f64,
 }
 
@@ -85,7 +83,7 @@ pub(super) fn build<'a>(
 
     let largest = visible.rows.iter().map(value).fold(0.0, f64::max);
     let top = scale::top(scene, |it| it.partition, largest);
-    let format = Format::of(scene, visible, (columns[0].cells, top));
+    let format = Format::of(scene, visible, columns[0].cells);
     let theme = scene.theme();
     let bar_row = |row: &Row<'_>| {
         let view = row.view;
@@ -194,27 +192,10 @@ fn columns(scene: &Scene<'_>, has_notes: bool, width: u16) -> (Vec<Field>, Vec<C
             (Field::Bytes, true),
             (Field::EndOffset, true),
             (Field::HighWatermark, true),
-            (Field::History, value == Field::Rate),
         ],
         has_notes,
     };
     request.choose(scene, width)
-}
-
-fn history(scene: &Scene<'_>, view: &PartitionView) -> Vec<Option<f64>> {
-    const CELLS: u16 = HISTORY_CELLS;
-    if !scene.is_fleet() {
-        return scene.means(
-            Metric::partition(view.name(), PartitionMetric::RecordsInRate),
-            CELLS,
-        );
-    }
-    let traffic = scene.session.insight().sampler().traffic();
-    let window = scene.window();
-    let interval = |x| traffic.between(window.start_of(x, CELLS), window.start_of(x + 1, CELLS));
-    (0..CELLS)
-        .map(|x| Some(interval(x)?.rates(view.index)?.records))
-        .collect()
 }
 
 /// `events` and `3` of `events-3`.
@@ -223,7 +204,7 @@ fn topic_and_number(name: &str) -> (&str, &str) {
 }
 
 impl Format {
-    fn of(scene: &Scene<'_>, visible: &Visible<'_>, (name_cells, top): (u16, f64)) -> Self {
+    fn of(scene: &Scene<'_>, visible: &Visible<'_>, name_cells: u16) -> Self {
         let names: Vec<_> = visible.shown().map(|row| row.name(scene)).collect();
         let names = || names.iter().map(|name| topic_and_number(name));
         let numbers = text::widest(names().map(|(_, number)| number));
@@ -232,7 +213,6 @@ impl Format {
         let views = visible.indices.iter().map(|&it| &visible.views[it..=it]);
         Self {
             shortener: Shortener::of(topics, cells, scene.theme().glyphs.ellipsis),
-            top,
             bytes_top: scale::bytes_top(scene, |it| it.partition, views),
         }
     }
@@ -280,10 +260,6 @@ impl Format {
                 value(known, number::bytes_f64)
             }
             Field::Lag => value(row.lag.map(|lag| lag as f64), number::short),
-            Field::History => {
-                let values = history(scene, view).into_iter().map(|it| it.unwrap_or(0.0));
-                Span::styled(bars::levels(theme, values, self.top), styles.buffer.ready)
-            }
             Field::RecordSize => value(record_size(std::slice::from_ref(view)), number::bytes_f64),
             Field::Bytes => value(bytes, number::bytes_f64),
             Field::BytesBar => {

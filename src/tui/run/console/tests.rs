@@ -83,12 +83,12 @@ fn the_console_prints_help_inline_and_shows_an_escalation_reply_once() {
     assert!(run.model.layer == Layer::Prompt && run.model.sheet.search.is_empty());
 
     press(&mut run, "clear\nescalate security; wait 61s\n");
-    let reply = run.session.completions().next().unwrap().1;
+    let reply = run.session.completions().next().unwrap().1.into_owned();
     let console = run.model.console.as_mut().unwrap();
     console.measure(Size::new(200, 50));
     let rows: Vec<_> = console.visible().map(|it| it.1).collect();
     assert!(rows[0].contains("$ escalate"), "{rows:?}");
-    assert_eq!(rows.join(" ").matches(reply).count(), 1, "{rows:?}");
+    assert_eq!(rows.join(" ").matches(&reply).count(), 1, "{rows:?}");
 }
 
 #[test]
