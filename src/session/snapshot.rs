@@ -208,6 +208,11 @@ impl Session {
         self.keep_snapshot();
     }
 
+    /// Keeps only the snapshot of the start, for a run that is put aside.
+    pub(crate) fn shed_snapshots(&mut self) {
+        self.snapshots.retain(|it| it.now() == SimTime::ZERO);
+    }
+
     /// Keeps a snapshot from before each later command of the timeline, and one of the first page,
     /// from which a replay can begin.
     pub(crate) const fn keep_forks(&mut self) {

@@ -78,7 +78,7 @@ pub(crate) enum Credit {
     Effects(Vec<Effect>),
     /// It changes nothing by itself, but the run is worse without it.
     Needed,
-    /// It reverses the action at this time, or does harm only with it. That has the effects of both.
+    /// It reverses the action at this time, or harms only with it. That one has their effects.
     CountedWith(SimTime),
     Refused,
     Untested,

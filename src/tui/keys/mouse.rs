@@ -36,7 +36,8 @@ impl Grip {
         }
         let plan = Plan::of(scene.model.area, scene);
         let at = Position::new(event.column, event.row);
-        let (timeline, window) = (lanes::axis(scene.summary()), scene.window());
+        let timeline = lanes::axis(scene.summary());
+        let window = scene.window();
         match event.kind {
             MouseEventKind::Down(MouseButton::Left) if timeline.contains(at) => {
                 *self = Self::Timeline;

@@ -67,8 +67,8 @@ pub(super) fn meaning(run: &Run, key: &KeyEvent) -> Option<Msg> {
     })
 }
 
-/// Opens the card of a run that is over. One that `is_unasked` is folded, unless it ends a lesson or
-/// a comparison.
+/// Opens the card of a run that is over. One that `is_unasked` is folded, unless it ends a lesson
+/// or a comparison.
 pub(super) fn open(run: &mut Run, is_unasked: bool) -> Msg {
     let baseline = run.baseline();
     let mut card = of_lesson(baseline, &run.model.theme).unwrap_or_else(|| of_diagnosis(baseline));

@@ -222,8 +222,8 @@ fn undo_removes_what_ifs_and_commands_in_reverse_order() {
     let changes = [
         "what-if linger.ms=50",
         "broker kill 2",
-        "what-if acks=1 enable.idempotence=false",
-        "what-if batch.size=999",
+        "what-if linger.ms=70",
+        "what-if linger.ms=90",
     ];
     let mut run = direct(2);
     let mut digests = Vec::new();

@@ -162,7 +162,10 @@ fn show(
 /// the limit, the two oldest what-ifs become one, so that the original run stays.
 fn compare_with(run: &mut Run, before: Session) {
     match run.model.what_if.clone().zip(run.other.replace(before)) {
-        Some(earlier) => run.earlier.push(earlier),
+        Some((what_if, mut session)) => {
+            session.shed_snapshots();
+            run.earlier.push((what_if, session));
+        }
         None => run.earlier.clear(),
     }
     if run.earlier.len() > EARLIER_MAX {

@@ -193,6 +193,16 @@ fn figures_change_only_at_a_scrape_and_a_target_that_is_down_leaves_a_gap() {
         (Pane::Markers, "pay-0"),
     ];
     for profile in ["kdrill", "jmx"] {
+        let screen = stage(profile, MEDIUM).at(45.0).text();
+        let lane = screen
+            .lines()
+            .find(|it| it.contains("shop ") && it.contains('?'));
+        let (before, _) = lane.and_then(|it| it.split_once("???")).expect(&screen);
+        assert!(
+            before.ends_with(|it| it == '·' || ('▁'..='█').contains(&it)),
+            "{screen}"
+        );
+
         let stage = tables(stage(profile, MEDIUM)).at(30.0);
         let first = |stage: &Stage| rows.map(|(pane, name)| cells(stage, pane, name, 2));
         let before = first(&stage);
@@ -203,12 +213,6 @@ fn figures_change_only_at_a_scrape_and_a_target_that_is_down_leaves_a_gap() {
             first(&stage),
             rows.map(|_| ["no", "data"].map(str::to_owned).to_vec())
         );
-        let stage = stage.at(45.0);
-        for (pane, name) in rows {
-            let line = line(&stage, pane, name);
-            let has_history = line.contains(|it| ('▁'..='█').contains(&it));
-            assert!(has_history && line.ends_with("     "), "{line}");
-        }
     }
 }
 

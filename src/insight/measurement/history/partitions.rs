@@ -1,5 +1,5 @@
-//! The history of partitions: when they were unavailable, and when their records were delayed or
-//! harmed, when they were hot, and when a group did not read them. A partition that was always healthy takes no memory.
+//! The history of partitions: when they were unavailable, hot or not read, and when their records
+//! were delayed or harmed. A partition that was always healthy takes no memory.
 
 use crate::compact::{SortedMap, SortedSet};
 use crate::insight::measurement::accounts::thresholds::STALL;

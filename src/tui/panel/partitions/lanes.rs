@@ -1,13 +1,15 @@
 //! The lanes of pane 3: one for each partition, or for each topic of a large cluster. Those that do
 //! not fit share the last lane, which has their mean load and their worst state.
 
+mod title;
+
 use std::cmp::Reverse;
 
 use ratatui::text::{Line, Span};
 
 use super::bars::{BarRow, Fill};
 use super::read::{load, rates};
-use super::segments::{Division, Segments, key_text};
+use super::segments::{Division, Segments};
 use super::{notes, scale, sort_keys};
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
@@ -48,8 +50,6 @@ const SKEWED_TOPICS_MAX: usize = 8;
 
 /// Lanes that change get this many rows before the flat ones stop sharing one.
 const TALL_ROWS: usize = 3;
-/// The most cells of a key in the title.
-const KEY_CELLS_MAX: u16 = 20;
 
 /// The partitions of one lane: a single one, or all of a topic.
 type Unit<'a> = &'a [PartitionView];
@@ -346,7 +346,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Greater is more worth a lane. No part of it ever falls, so lanes do not take turns: lost
-    /// records, the worst impact, how early that began, a past skew, a later change, and any traffic.
+    /// records, the worst impact, how early that began, a past skew, a later change, and the focus.
     fn rank(&self, unit: Unit<'_>) -> impl Ord + use<> {
         let scene = self.scene;
         let periods = self.periods(unit).flat_map(Periods::all);
@@ -494,38 +494,6 @@ impl<'a> Reader<'a> {
         (self.scene.history()?.current(periods) != Impact::None).then_some(*group)
     }
 
-    /// The hottest partition so far with its peak, in full and without its key.
-    fn hottest(&self) -> Vec<Line<'static>> {
-        let scene = self.scene;
-        let theme = scene.theme();
-        let all = scene
-            .history()
-            .into_iter()
-            .flat_map(|it| &it.partitions.hot);
-        let all = all.filter(|it| scene.topic().is_none_or(|own| own == it.0.name().topic));
-        let Some((&partition, (peak, _))) =
-            all.max_by(|a, b| a.1.0.factor.total_cmp(&b.1.0.factor))
-        else {
-            return Vec::new();
-        };
-        let name = names::partition(scene.config(), partition);
-        let factor = format!("peak {:.1}{}", peak.factor, theme.glyphs.times);
-        let key = peak.key.as_ref().filter(|_| !scene.is_secret()).map(|it| {
-            let key = key_text(it);
-            let key = text::fit(&key, KEY_CELLS_MAX, theme.glyphs.ellipsis);
-            format!("hot key {key} in {name}, {factor}")
-        });
-        let texts = key.into_iter().chain([format!("hot {name}, {factor}")]);
-        texts
-            .map(|it| {
-                Line::from(Span::styled(
-                    text::visible(&it).into_owned(),
-                    theme.styles.chart.hot,
-                ))
-            })
-            .collect()
-    }
-
     /// Why partitions are unavailable, or that they have lost records: in full and in brief.
     fn failure(&self, unit: Unit<'_>) -> Option<[String; 2]> {
         let scene = self.scene;
@@ -607,49 +575,5 @@ impl<'a> Reader<'a> {
         };
         line.push_span(note);
         Lane::new("others", vec![line], self.bars(units, parts))
-    }
-
-    /// The texts for the title: the segments, `max/mean` while there is traffic, and the scale.
-    fn values(&self) -> Vec<Line<'static>> {
-        let theme = self.scene.theme();
-        let busy = self.topics.values().filter(|it| it.total > 0.0);
-        let ratios = busy
-            .filter(|it| it.load.is_some())
-            .map(|it| it.longest / it.mean());
-        let skew = ratios
-            .reduce(f64::max)
-            .map(|it| Line::from(vec![theme.dim("max/mean "), theme.plain(number::ratio(it))]));
-        let scale = if self.shows_totals {
-            "records so far".to_owned()
-        } else {
-            format!("0 to {} records/s", number::short(self.top))
-        };
-        let scale = Line::from(theme.dim(scale));
-
-        let join = |parts: &[Option<&Line<'static>>]| {
-            let parts = parts.iter().flatten().map(|it| it.spans.clone());
-            Line::from(parts.collect::<Vec<_>>().join(&Span::raw("   ")))
-        };
-        let mut values = Vec::new();
-        let hottest = self.hottest();
-        let legends = self.segments.brief_legends();
-        let hot = hottest.last();
-        for [skew, scale] in [
-            [skew.as_ref(), Some(&scale)],
-            [
-                skew.as_ref().filter(|_| hot.is_none()),
-                hot.and(Some(&scale)),
-            ],
-        ] {
-            values.extend(legends.iter().map(|it| join(&[Some(it), hot, skew, scale])));
-        }
-        for hot in &hottest {
-            values.push(join(&[Some(hot), skew.as_ref(), Some(&scale)]));
-            values.push(join(&[Some(hot), skew.as_ref()]));
-            values.push(hot.clone());
-        }
-        values.push(join(&[skew.as_ref(), Some(&scale)]));
-        values.push(scale);
-        values
     }
 }
