@@ -110,8 +110,11 @@ fn replayable(attempt: &Session) -> Option<Session> {
 /// missed deadline.
 fn test_of(part: &Row, attempt: &Session) -> Option<Test> {
     let is_too_late = |it: &Rehearsal| it.recovery().is_none() && it.deadline() <= attempt.now();
+    let log = attempt.command_log().entries();
+    let is_pause = |&it: &usize| log[it].impact.limits_a_producer();
     match (part.standing, part.is_lasting) {
         (Standing::UnsentRecords, false) => Some(protected_data),
+        (Standing::Disruption, false) if part.entries.iter().any(is_pause) => Some(protected_data),
         (Standing::Containment, true) if attempt.rehearsal().is_some_and(is_too_late) => {
             Some(obstructed_goal)
         }

@@ -305,6 +305,8 @@ impl<'a> Scale<'a> {
             Figure::Abandoned => (0.1 * larger).max((IN_HAND_MAX + 1) as f64),
             Figure::Outage | Figure::LackingReplicas => 1.0,
             Figure::Recovery if before.min(after) == 0.0 => return None,
+            // Goals that held only in replays are no recovery.
+            Figure::Recovery if self.value(figure, self.actual) == 0.0 => return None,
             Figure::Recovery => RECOVERY_MIN.as_seconds(),
             _ => (0.1 * larger).max(1.0),
         };

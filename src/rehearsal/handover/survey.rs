@@ -42,6 +42,10 @@ impl Impact {
         self.effects.iter().flatten()
     }
 
+    pub(crate) fn limits_a_producer(&self) -> bool {
+        !self.limits.is_empty()
+    }
+
     /// The last effect on each property, if that changes it.
     pub(crate) fn changes(&self) -> impl Iterator<Item = &Effect> {
         let last: SortedMap<_, _> = self.all().map(|it| (&it.property, it)).collect();
@@ -173,8 +177,10 @@ impl<'a> Survey<'a> {
             }
         }
         // The engine applies a command of this instant with its next command.
-        let is_pending =
-            |it: &&Entry| it.team().is_none() && (it.is_in_progress(now) || it.at == now);
+        let is_pending = |it: &&Entry| match it.team() {
+            Some(_) => it.done_at() == Some(now),
+            None => it.is_in_progress(now) || it.at == now,
+        };
         for effect in survey
             .entries
             .iter()

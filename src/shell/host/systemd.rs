@@ -122,7 +122,7 @@ impl Machine<'_> {
         };
         let mut text = format!(
             "{mark} {unit}.service - {unit} on {}\n     \
-             Scenario: loaded (/etc/systemd/system/{unit}.service; enabled)\n     \
+             Loaded: loaded (/etc/systemd/system/{unit}.service; enabled)\n     \
              Active: {} ({detail})",
             self.host_name(process),
             active_state(seen.phase),

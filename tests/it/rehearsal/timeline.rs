@@ -277,6 +277,55 @@ fn a_group_that_keeps_up_has_no_problem_with_a_dropped_connection() {
     );
 }
 
+/// Plays a generated game, and returns its debrief.
+fn game(variant: u32, script: &str, code: i32) -> Value {
+    let sandbox = Sandbox::empty();
+    sandbox.write("acts.txt", script);
+    let options = "--twist any --mode operator --script acts.txt --format json";
+    let line = format!("rehearse --variant {variant} {options}");
+    sandbox.run(&line, code).json()
+}
+
+#[test]
+fn a_broker_that_a_team_reboots_in_the_last_instant_is_not_handed_over_as_hung() {
+    let script = "at page escalate platform kafka-3
+at page+10s topic config purchases min.insync.replicas=1
+at page+45s broker start 2
+at page+75s kafka-configs.sh --alter --entity-type clients --entity-name loyalty --delete-config producer_byte_rate
+at page+100s topic config purchases min.insync.replicas=2";
+    let handover = game(9384, script, 0)["handover"].to_string();
+    assert!(!handover.contains("hangs"), "{handover}");
+}
+
+#[test]
+fn nothing_moves_the_recovery_of_a_game_that_does_not_recover() {
+    let script = "at page escalate application accounting
+at page ssh kafka-5 sudo systemctl restart kafka
+at page+70s kubectl scale deployment/accounting --replicas=6
+at page+100s kubectl scale deployment/accounting --replicas=2
+at page+100s kubectl scale deployment/wallet --replicas=0
+at page+180s kubectl scale deployment/wallet --replicas=1";
+    let debrief = game(9505, script, 1);
+    let verdict = row(&debrief, "wallet --replicas=0")["verdict"].to_string();
+    assert!(verdict.contains("cost"), "{verdict}");
+    assert!(!verdict.contains("recovery"), "{verdict}");
+}
+
+#[test]
+fn a_short_pause_that_prevents_duplicates_is_no_needless_disruption() {
+    let script = "at page escalate network pricer
+at page kubectl scale deployment/pricer --replicas=0
+at page+20s kubectl scale deployment/pricer --replicas=1
+at page+60s kubectl rollout undo deployment/pricer
+at page+180s escalate platform kafka-3
+at page+180s ssh kafka-3 sudo systemctl start kafka";
+    let debrief = game(9263, script, 0);
+    let verdict = row(&debrief, "--replicas=0")["verdict"].to_string();
+    assert!(verdict.contains("duplicates"), "{verdict}");
+    let handover = debrief["handover"].to_string();
+    assert!(!handover.contains("disruption"), "{handover}");
+}
+
 #[test]
 fn the_operator_is_told_that_a_recovery_is_being_confirmed() {
     let mut session = begin(&open("late-alarms", None), None).expect("a page");

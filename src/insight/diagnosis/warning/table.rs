@@ -380,7 +380,7 @@ warnings! {
     }
     MarkerSkipped {
         check: Topic(transactions::marker_skipped),
-        summary: "topics lack a transaction marker",
+        summary: "topics missed a transaction marker",
         trigger: "A transaction ended while a partition had no leader, so Kafka 4.3 or later wrote \
             no marker there. Its records are still open, or a later marker reversed their outcome.",
         remedies: [AbortHanging],

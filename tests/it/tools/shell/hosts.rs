@@ -33,6 +33,7 @@ fn services_need_a_host() {
         .prints("systemctl is-active kafka || echo $?", "inactive\n3\n")
         .shows("exit", "left kafka-2")
         .fails("iostat", "current host")
+        .shows("ssh kafka-3 systemctl status kafka", "Loaded: loaded")
         .shows(
             "ssh kafka-3 systemctl status kafka",
             "failed (Result: signal) since Thu 2026-01-01 00:00:15 UTC; 40s ago",
