@@ -54,12 +54,17 @@ impl Session {
         let after = self.journal().iter();
         let common = after.zip(&before).take_while(|(a, b)| a == b).count();
 
-        // A snapshot of the same instant may already have the command.
-        self.diverge_at(change.at);
-        self.snapshots.retain(|it| it.given <= common);
-        if common < self.given {
-            self.restore_before(change.at);
-        }
+        self.keep_commands(common, change.at);
         Some(change)
+    }
+
+    /// Returns to a state that has only the first `count` commands of the journal, where the others
+    /// have changed from `at` on. The present and its snapshot may have those of that instant.
+    pub(super) fn keep_commands(&mut self, count: usize, at: SimTime) {
+        self.diverge_at(at);
+        self.snapshots.retain(|it| it.given <= count);
+        if count < self.given {
+            self.restore_before(at);
+        }
     }
 }

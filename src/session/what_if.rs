@@ -283,8 +283,8 @@ impl Session {
         if let Some(scenario) = other.spec.prepared(&self.spec.scenario) {
             self.replay_as(scenario)?;
         }
-        self.diverge_at(from);
         *self.log_mut() = other.command_log().clone();
+        self.keep_commands(common, from);
         self.rewind_to(from);
         Ok(())
     }

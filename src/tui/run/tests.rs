@@ -220,21 +220,25 @@ fn a_change_after_a_rewind_names_what_it_drops_and_undo_restores_that() {
 #[test]
 fn undo_removes_what_ifs_and_commands_in_reverse_order() {
     let changes = [
-        "what-if linger.ms=50",
+        "what-if linger.ms=20",
         "broker kill 2",
         "what-if linger.ms=70",
         "what-if linger.ms=90",
     ];
+    let state = |run: &Run| {
+        let session = &run.session;
+        (session.digest(), session.what_if_label(None), typed(run))
+    };
     let mut run = direct(2);
-    let mut digests = Vec::new();
+    let mut states = Vec::new();
     for change in changes {
-        digests.push(run.session.digest());
+        states.push(state(&run));
         submit(&mut run, change);
     }
-    while let Some(digest) = digests.pop() {
-        assert_ne!(run.session.digest(), digest);
+    while let Some(before) = states.pop() {
+        assert_ne!(state(&run), before);
         submit(&mut run, "undo");
-        assert_eq!(run.session.digest(), digest, "{}", changes[digests.len()]);
+        assert_eq!(state(&run), before, "{}", changes[states.len()]);
     }
     assert!(run.model.what_if.is_none() && run.other.is_none());
 }
