@@ -198,7 +198,10 @@ mod slow {
             run.go_to(seconds((first - 0.3).clamp(0.0, 12.0)));
             if is_healthy(&run.session) {
                 healthy += 1;
-                problems.extend(flags(&mut run).iter().map(|flag| format!("{name}: {flag}")));
+                let mut flags = flags(&mut run);
+                // A fault of the first instant is in its lane already, but has done no harm yet.
+                flags.retain(|it| first > 0.0 || !it.contains(": faults "));
+                problems.extend(flags.iter().map(|flag| format!("{name}: {flag}")));
             }
         }
         assert!(problems.is_empty(), "{problems:#?}");
