@@ -123,8 +123,10 @@ fn assert_agrees_with_csv(number: usize, size: (u16, u16)) {
             &format!("{path} of {context}"),
         );
     }
+    // Flat partitions share a lane. It counts each column's records, which the CSV does not have.
+    let is_flat = rows.iter().any(|it| it.text.starts_with("all "));
     assert!(
-        size == SMALL || (top.is_some() && !labels.is_empty()),
+        size == SMALL || (top.is_some() && (is_flat || !labels.is_empty())),
         "{context}"
     );
 

@@ -235,7 +235,7 @@ mod slow {
 
     #[test]
     #[ignore = "three plays with their comparisons"]
-    fn a_debrief_marks_a_waived_step_and_uses_operator_terms_and_commands() {
+    fn a_debrief_waives_a_step_and_uses_operator_terms_and_commands() {
         let sandbox = Sandbox::empty();
         let rehearse = |incident: &str, script: &str| {
             sandbox.write("s.txt", script);
@@ -245,9 +245,12 @@ mod slow {
             )
         };
         let own_id = "at page+5s deploy replica-2 transactional.id=mine";
-        rehearse("fighting-replicas", own_id).has("[x] playbook: Restore service, waived");
+        let printed = rehearse("fighting-replicas", own_id).has("skipped: Check what the brokers");
+        assert!(!printed.out.contains("Restore service"), "{}", printed.out);
+        let debrief = rehearse("fighting-replicas --format json", own_id).json();
+        assert_eq!(debrief["steps"][3]["is_waived"], true, "{debrief:#}");
         let printed = rehearse("slow-receipts", "at page+5s rollback till")
-            .has("← a release of till spends 30 ms in each delivery callback");
+            .has("▼ a release of till spends 30 ms in each delivery callback");
         assert!(!printed.out.contains("callback-time"), "{}", printed.out);
         rehearse("late-cache", "at page+5s deploy backfill rate=10")
             .has("at page+15s kubectl scale deploy/backfill --replicas=0");
