@@ -9,6 +9,7 @@ mod animation;
 mod auto;
 mod cast;
 mod director;
+mod figures;
 pub(crate) mod fix;
 mod header;
 pub(crate) mod journal;
@@ -17,9 +18,9 @@ mod screen;
 pub(crate) mod screenshot;
 mod script;
 pub(crate) mod spec;
-mod story;
 mod storyboard;
 mod transcribe;
+mod window;
 
 use std::sync::atomic::AtomicBool;
 
@@ -67,8 +68,8 @@ impl Recording {
             }
             (_, None) => Director::new(session, journal, spec, interrupted),
         };
-        if let Direction::Auto(fix) = &spec.direction {
-            director.automate(spec, fix.as_ref())?;
+        if let Direction::Auto(wishes) = &spec.direction {
+            director.automate(spec, wishes)?;
         }
         director.badge.shows_keys = spec.shows_keys;
         Ok(Self {

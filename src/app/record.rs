@@ -17,7 +17,7 @@ use crate::os::progress::{interrupt_flag, supervise};
 use crate::os::{Content, Exit, check_output, open_output, print_error, protect_inputs};
 use crate::recording::fix::Wanted;
 use crate::recording::journal::{self, Journal};
-use crate::recording::spec::{Direction, Encoding, RecordingSpec};
+use crate::recording::spec::{Direction, Encoding, RecordingSpec, Wishes};
 use crate::recording::{Asciicast, Recording, Script};
 use crate::scenario::{Overrides, Scenario, select};
 use crate::session::{Memory, Session};
@@ -47,7 +47,8 @@ pub(crate) struct RecordArgs {
     #[arg(long, value_name = "N", default_value = "15",
           value_parser = DefaultedParser(clap::value_parser!(u32).range(5..=60)))]
     fps: Defaulted<u32>,
-    /// Simulated seconds per recorded second, rounded to a power of two from 1/16 to 64.
+    /// Simulated seconds per recorded second, rounded to a power of two from 1/16 to 64. With
+    /// --auto, how many times faster than usual the demo plays.
     #[arg(long, value_name = "FACTOR", default_value = "1", value_parser = speed)]
     speed: f64,
     /// Simulated time of the first frame.
@@ -80,16 +81,16 @@ pub(crate) struct RecordArgs {
     monitor: MonitorOptions,
     #[command(flatten)]
     cluster: ClusterOptions,
-    /// Make a short demo that tells the incident in captions. Without captions of its own, a
-    /// scenario is then played again with a tested fix, if there is one.
+    /// Make a demo of about 45 s. A scenario without captions gets those of its timeline, and is
+    /// then played again with a tested fix, if there is one.
     #[arg(long, display_order = 0)]
-    #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter"])]
+    #[arg(conflicts_with_all = ["keys", "follow_journal", "presenter"])]
     auto: bool,
     /// Play the run again with a change, below the first on the same time axis; implies --auto.
     /// CHANGE is PATH=VALUE or the number of an example's suggestion; by default the first that
     /// helps.
     #[arg(long, value_name = "CHANGE", num_args = 0..=1, display_order = 0)]
-    #[arg(conflicts_with_all = ["speed", "keys", "follow_journal", "presenter", "script", "to"])]
+    #[arg(conflicts_with_all = ["keys", "follow_journal", "presenter", "script", "to"])]
     fix: Option<Vec<String>>,
     /// Show each pressed key in the bottom right corner.
     #[arg(long)]
@@ -155,7 +156,10 @@ impl RecordArgs {
         let direction = match fix.map_err(refuse)? {
             _ if self.script.is_some() => Direction::OnCall,
             None if !self.auto => Direction::Scripted,
-            fix => Direction::Auto(fix),
+            fix => Direction::Auto(Wishes {
+                fix,
+                pace: self.speed,
+            }),
         };
         let encoding = if is_gif {
             let keeps_fps = self.fps.is_given;

@@ -1,6 +1,6 @@
 //! The effects of a change, in the order of the before-and-after table: the problem that it
-//! addressed, new harm to records, its largest price, and the rest. Reports, the end card and
-//! recordings all show these rows.
+//! addressed, new harm to records, its largest price, and the rest. Reports and the end card show
+//! these rows.
 
 use std::cell::LazyCell;
 
@@ -327,6 +327,11 @@ fn excuse_false_prices(effects: &mut [MeasuredChange]) {
         effect.role = role;
         effect.is_worse = false;
     }
+}
+
+/// The measure of the lesson that a suggestion names, or else its first, in both runs.
+pub(crate) fn in_lesson(runs: [&Session; 2], promised: Option<usize>) -> Option<MeasuredChange> {
+    of_lesson(runs, promised, &mut Vec::new())
 }
 
 /// A measure of the lesson in both runs. A change that repeats its values is removed.

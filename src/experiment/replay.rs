@@ -126,8 +126,9 @@ struct Replayer<'a> {
     /// What is replayed in place of a large run.
     copy: Option<CoarseCopy>,
     purse: Purse,
-    /// Whether it tries no fix that leaves out a command.
+    /// Whether it tries no fix that leaves out the command of a fault.
     keeps_commands: bool,
+    measures_actions: bool,
     /// The number of problems whose fixes it tries.
     fixed_problems: usize,
 }
@@ -138,6 +139,7 @@ impl<'a> Replayer<'a> {
         Self {
             run,
             keeps_commands: false,
+            measures_actions: true,
             fixed_problems: findings::PROBLEMS_MAX,
             triage: &summary.triage,
             faults: run.suspect_faults(),

@@ -1,19 +1,23 @@
 //! `kdrill record --auto`: plans a demo from a dry run.
 //!
-//! A demo plays the incident through its recovery. If a change helps, it then plays the run again
-//! with that change, below the first on the same time axis, and ends on their comparison. Lengths
-//! in `f64` are seconds of the recording.
+//! A demo plays the run, with the rows of its timeline as captions unless it has its own. If a
+//! change helps, it then plays the run again with that change, below the first on the same time
+//! axis, and ends on their figures. Lengths in `f64` are seconds of the recording.
 
-use super::fix::{Change, Wanted};
+use super::figures::Figures;
+use super::fix::Change;
 use super::script::Action;
-use super::spec::RecordingSpec;
-use super::story::{self, Story};
-use super::storyboard::{Stop, Storyboard};
-use crate::experiment::effects::{self, Aim, MeasuredChange, Role};
+use super::spec::{RecordingSpec, Wishes};
+use super::storyboard::{self, Stop, Storyboard};
+use super::window;
+use crate::experiment::effects;
+use crate::experiment::replay::findings::Findings;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::os::interrupt::Interrupted;
 use crate::os::{Exit, interrupt, print_error};
+use crate::report::timeline::Timeline;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
@@ -21,24 +25,15 @@ use crate::tui::panel::{caption, lanes};
 use crate::tui::run::Run;
 use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
-use crate::tui::state::model::Model;
 use crate::tui::state::msg::parts::{FrontEndMsg, PanesMsg};
-use crate::tui::state::pacing::reading_time;
 use crate::tui::state::zoom::TimeWindow;
 
-const LENGTH_MIN: f64 = 30.0;
-/// 90 s, less a debrief and the last frame.
-const LENGTH_MAX: f64 = 83.0;
-/// The target length is the reading time plus this.
-const WATCHING: f64 = 12.0;
+/// The length of a demo without its last frame, unless its captions need more.
+const LENGTH: f64 = 43.0;
+/// A longer demo gets a note.
+const LENGTH_MAX: f64 = 90.0;
 /// The screen time in which the second run plays.
-const REPLAYING: f64 = 8.0;
-/// What its announcement may add to that.
-const SLACK: f64 = 1.0;
-/// The time to read the effects.
-const EFFECTS_READING: f64 = 2.0;
-/// The most effects below the last caption.
-const EFFECTS_MAX: usize = 4;
+const REPLAYING: f64 = 10.0;
 
 pub(super) struct Plan {
     pub(super) actions: Vec<Action>,
@@ -56,12 +51,6 @@ struct Second {
     played: Session,
 }
 
-/// The last frame of a demo with a change.
-struct Closing {
-    caption: String,
-    effects: Vec<MeasuredChange>,
-}
-
 /// Prints why the requested fix cannot be played.
 fn refuse(problem: impl AsRef<str>) -> Exit {
     print_error(problem.as_ref());
@@ -69,78 +58,133 @@ fn refuse(problem: impl AsRef<str>) -> Exit {
 }
 
 /// Plans the demo from the run's current time to its horizon, and prepares the dashboard for it.
-pub(super) fn plan(
-    run: &mut Run,
-    spec: &RecordingSpec,
-    fix: Option<&Wanted>,
-) -> Result<Plan, Exit> {
-    let named = fix.map(|it| it.named(run)).transpose().map_err(refuse)?;
+pub(super) fn plan(run: &mut Run, spec: &RecordingSpec, wishes: &Wishes) -> Result<Plan, Exit> {
+    let named = wishes.fix.as_ref().map(|it| it.named(run));
+    let named = named.transpose().map_err(refuse)?;
     let is_whole = spec.from == SimSpan::ZERO && spec.to.is_none();
     let from = run.session.now();
     run.go_to_data();
 
     let mut first = dry_run(run)?;
-    let story = Story::of(&first);
-    let change = match (named, &story) {
-        (Some(Some(change)), _) => Some(change),
-        (None, Some(story)) if is_whole => Change::tested(&story.findings, run),
-        (Some(None), Some(story)) => Change::tested(&story.findings, run),
-        (Some(None), None) => Some(Change::tested_or_refused(&first, run).map_err(refuse)?),
-        (None, _) => None,
-    };
-    for subject in story.iter().flat_map(|it| it.subjects(&first)) {
-        run.send(PanesMsg::Problem(subject));
-    }
+    let (timeline, change) = examine(run, &first, named, is_whole)?;
     let mut second = change.map(|it| Second::play(it, run)).transpose()?;
+    let problems = first.problems();
 
-    let aim = story
-        .as_ref()
-        .map_or_else(|| first.problems(), Story::symptoms);
-    let window = frame(
-        run,
-        &mut first,
-        second.as_mut(),
-        story.is_some() && is_whole,
-    )?;
-
-    let start = run.session.now();
-    let from = from.max(window.from);
-    let second = second.map(|it| {
-        let closing = it.closing(&run.model, &first, &aim);
-        (it, closing)
-    });
-    let length = second.as_ref().map(|(it, closing)| it.length(closing));
-    let told = story.map(|it| it.captions(&run.model, &first, from, length));
-    let scene = Scene::new(&run.model, &first);
-    let told = told.transpose()?.unwrap_or_default();
-    let mut board = Storyboard::of(&scene, from, told, spec.fps);
-    for stop in &mut board.stops {
-        stop.at = stop.at.max(start);
+    let mut window = TimeWindow {
+        from: SimTime::ZERO,
+        to: first.now(),
+    };
+    if let Some(timeline) = timeline.as_ref().filter(|_| is_whole) {
+        let times = timeline.rows.iter().map(|it| it.at).collect();
+        window = window::of(&first, second.as_ref().map(|it| &it.played), times);
+        run.go_to(window.from);
+        run.go_to_data();
     }
+    for session in std::iter::once(&mut first).chain(second.as_mut().map(|it| &mut it.played)) {
+        if window.to != session.now() {
+            session.approach(window.to);
+            session.run_to("planning", window.to)?;
+        }
+    }
+
+    let scene = Scene::new(&run.model, &first);
+    let mut stops = storyboard::stops(&scene, from.max(window.from), timeline.as_ref());
+    if timeline.is_some() && second.is_none() {
+        stops.push(Stop::new(window.to, Figures::read(&scene).caption()));
+    }
+    let board = Storyboard {
+        stops,
+        start: run.session.now(),
+        end: window.to,
+        fps: spec.fps.into(),
+        pace: wishes.pace,
+    };
     interrupt::check()?;
 
-    let needs_markers = aim.iter().any(|&it| story::is_of_transactions(it));
-    let mut demo = Demo::of_one_run(window, needs_markers);
-    let (second_run, ending) = match second {
-        Some((second, Closing { caption, effects })) => {
-            demo.caption_lines = 1 + caption::demo_lines_of(&caption, spec.size.0);
-            demo.pairs_partition = effects.iter().any(|it| it.measure == Some(Measure::Skew));
-            let ending = second.script(&board, start, caption, effects);
-            (Some(second.compare(first, run, &mut demo)), ending)
+    let mut demo = Demo::of_one_run(window, problems.into_iter().any(is_of_transactions));
+    let (second_run, (ending, ending_length)) = match second {
+        Some(second) => {
+            let (fresh, ending) = second.compare(first, run, &board, &mut demo);
+            (Some(fresh), ending)
         }
         None => (None, (Vec::new(), 0.0)),
     };
+    let (mut actions, length) = board.fitted(LENGTH - ending_length);
+    if LENGTH_MAX * wishes.pace < length + ending_length {
+        print_error("note: the demo lasts over 90 s; use --speed, or --from and --to");
+    }
+    actions.extend(ending);
 
-    let actions = script(&board, ending);
-    demo.caption_lines = demo
-        .caption_lines
-        .max(longest_caption(&actions, spec.size.0));
+    for action in &actions {
+        if let Action::Say(text) = action {
+            let lines = caption::demo_lines_of(text, spec.size.0);
+            demo.caption_lines = demo.caption_lines.max(lines);
+        }
+    }
     run.send(FrontEndMsg::Demo(Box::new(demo)));
     Ok(Plan {
         actions,
         second_run,
         end: window.to,
     })
+}
+
+/// The timeline, unless the run has its own captions or keeps its cause, and the change to play.
+/// `named` is the result of `--fix`. The panes follow the victim of the first problem.
+#[expect(
+    clippy::option_option,
+    reason = "`--fix` may leave the choice to the replays"
+)]
+fn examine(
+    run: &mut Run,
+    first: &Session,
+    named: Option<Option<Change>>,
+    is_whole: bool,
+) -> Result<(Option<Timeline>, Option<Change>), Exit> {
+    let is_secret = !first.playbook().victory.is_empty() || first.scenario().is_blind();
+    let is_told = first.is_narrated() || is_secret;
+    let wants_fix = match &named {
+        Some(change) => change.is_none(),
+        None => is_whole && !is_secret && (!is_told || first.captions_second_run()),
+    };
+    let is_asked = named.is_some();
+    let mut change = named.flatten();
+    if is_told && !wants_fix {
+        return Ok((None, change));
+    }
+
+    let summary = first.run_summary();
+    let findings = if wants_fix {
+        Findings::keeping_commands(first, &summary)
+    } else {
+        Findings::without_fixes(first, &summary)
+    };
+    change = change.or_else(|| Change::tested(&findings, run));
+    if is_told {
+        return match change {
+            None if is_asked => Err(refuse(Change::none_helps(first))),
+            change => Ok((None, change)),
+        };
+    }
+
+    let lead = findings.problems.first();
+    let lead = lead.map(|it| first.moment_of(it.lead()));
+    if let Some(it) =
+        lead.filter(|it| matches!(it.victim, Subject::Producer(_) | Subject::Topic(_)))
+    {
+        run.send(PanesMsg::Problem(it));
+    }
+    Ok((Some(Timeline::told(first, &summary, &findings)), change))
+}
+
+/// Whether the transaction markers show a symptom.
+const fn is_of_transactions(symptom: Symptom) -> bool {
+    use WarningKind::{ReadersWaitForTransaction, TransactionTimedOut};
+    matches!(
+        symptom,
+        Symptom::Records(Measure::Aborted)
+            | Symptom::Warning(ReadersWaitForTransaction | TransactionTimedOut)
+    )
 }
 
 /// A copy of the run at its horizon. It warns of each command that did nothing.
@@ -156,53 +200,6 @@ fn dry_run(run: &Run) -> Result<Session, Interrupted> {
     Ok(session)
 }
 
-/// Chooses the time axis. Moves the dashboard's run to its start, and the played ones to its end.
-fn frame(
-    run: &mut Run,
-    first: &mut Session,
-    second: Option<&mut Second>,
-    may_trim: bool,
-) -> Result<TimeWindow, Interrupted> {
-    let second = second.map(|it| &mut it.played);
-    let mut window = TimeWindow {
-        from: SimTime::ZERO,
-        to: first.now(),
-    };
-    if may_trim {
-        window = story::window::of(first, second.as_deref());
-        run.go_to(window.from);
-        run.go_to_data();
-    }
-
-    for session in std::iter::once(first).chain(second) {
-        story::seek(session, window.to)?;
-    }
-    Ok(window)
-}
-
-/// In lines on a screen of this width.
-fn longest_caption(actions: &[Action], width: u16) -> u16 {
-    let lines = |action: &Action| match action {
-        Action::Say(text) => caption::demo_lines_of(text, width),
-        _ => 0,
-    };
-    actions.iter().map(lines).max().unwrap_or(0)
-}
-
-/// The script of the first run, followed by an `ending` of some length.
-fn script(board: &Storyboard, (ending, ending_length): (Vec<Action>, f64)) -> Vec<Action> {
-    let reading = board.reading_time();
-    let target = (reading + WATCHING + ending_length).clamp(LENGTH_MIN + 5.0, LENGTH_MAX);
-    let target = (target - ending_length).max(reading + 3.0);
-
-    let (mut actions, length) = board.fitted(target, LENGTH_MIN - ending_length);
-    if LENGTH_MAX + 5.0 < length + ending_length {
-        print_error("note: the captions need more than 90 s; select a part with --from and --to");
-    }
-    actions.extend(ending);
-    actions
-}
-
 impl Second {
     fn play(change: Change, run: &Run) -> Result<Self, Interrupted> {
         let mut fresh = change.session.clone();
@@ -216,77 +213,49 @@ impl Second {
         })
     }
 
-    /// With the main effects of the change, as the end card has them if the runs are over.
-    fn closing(&self, model: &Model, first: &Session, problems: &[Symptom]) -> Closing {
-        let runs = [first, &self.played];
-        let aim = Aim {
-            promised: self.change.promised,
-            problems,
-        };
-        let mut all = if runs.iter().all(|it| it.is_over()) {
-            effects::at_end(runs, aim)
-        } else {
-            effects::between(runs, aim)
-        };
-
-        // No lane shows the requests, or the lag of committed offsets.
-        all.retain(|it| match it.measure {
-            Some(Measure::Requests) => it.role == Role::Aim,
-            measure => !matches!(measure, Some(Measure::Lag | Measure::PeakLag)),
+    /// Notes in `demo` which lanes differ from those of `first`. Returns the run at time zero, and
+    /// its script with the length of that.
+    fn compare(
+        mut self,
+        first: Session,
+        run: &mut Run,
+        board: &Storyboard,
+        demo: &mut Demo,
+    ) -> (Session, (Vec<Action>, f64)) {
+        let runs = [&first, &self.played];
+        let [before, after] = runs.map(|it| Figures::read(&Scene::new(&run.model, it)));
+        let aim = effects::in_lesson(runs, self.change.promised);
+        let changes = before.changes(&after, aim.as_ref(), run.model.theme.glyphs.arrow);
+        let script = self.script(board, self.change.closing(changes.as_deref()));
+        let [was_hot, is_hot] = runs.map(|it| {
+            let mut lanes = it.insight().lanes.iter();
+            lanes.any(|it| !it.partitions.hot.is_empty())
         });
-        all.retain(|it| it.role != Role::Detail);
-        all.truncate(EFFECTS_MAX);
-        Closing {
-            caption: self.change.closing(model, runs, &all),
-            effects: all,
-        }
-    }
-
-    /// About the length of its script.
-    fn length(&self, closing: &Closing) -> f64 {
-        let playing = REPLAYING.max(reading_time(&self.change.caption));
-        playing + SLACK + reading_time(&closing.caption) + EFFECTS_READING
-    }
-
-    /// Notes in `demo` which lanes differ from those of `first`, and returns the run at time zero.
-    fn compare(mut self, first: Session, run: &mut Run, demo: &mut Demo) -> Session {
+        demo.pairs_partition = was_hot != is_hot;
         demo.second_run = self.change.second_run;
+
         // The first run of a lesson about a fix takes the place of its own state before.
         run.session.set_before(None);
         run.send(FrontEndMsg::Demo(Box::new(demo.clone())));
-
         self.played.set_before(Some(first));
         let scene = Scene::new(&run.model, &self.played).beside(None);
-        demo.differences = Some(lanes::differences(&scene));
-        self.fresh
+        demo.differences = Some(lanes::differences(&scene, before.differs_in_harm(&after)));
+        (self.fresh, script)
     }
 
-    /// Announces the change, plays the run again from `start`, and ends on the comparison.
-    fn script(
-        &self,
-        first: &Storyboard,
-        start: SimTime,
-        closing: String,
-        effects: Vec<MeasuredChange>,
-    ) -> (Vec<Action>, f64) {
-        let replay = Storyboard {
-            stops: vec![Stop::new(start, self.change.caption.clone())],
-            events: first.stops.iter().map(|it| it.at).collect(),
-            end: self.played.now(),
-            fps: first.fps,
-        };
-        let comparison = Storyboard {
-            stops: vec![Stop::new(replay.end, closing)],
-            events: Vec::new(),
-            ..replay
-        };
+    /// Announces the change, plays the run again, and ends on the comparison.
+    fn script(&self, first: &Storyboard, closing: String) -> (Vec<Action>, f64) {
+        let own = self.played.second_run_captions();
+        let mut stops: Vec<_> = own.map(|(at, it)| Stop::new(at, it.say.clone())).collect();
+        if stops.first().is_none_or(|it| first.start < it.at) {
+            stops.insert(0, Stop::new(first.start, self.change.caption.clone()));
+        }
+        let closing = Stop::new(first.end, closing);
+        let target = REPLAYING + closing.reading;
+        stops.push(closing);
 
-        let mut actions = vec![Action::PlayAgain(start)];
-        let (playing, length) = replay.fitted(REPLAYING.max(replay.reading_time()) + SLACK, 0.0);
-        actions.extend(playing);
-        actions.push(Action::Compare(effects));
-        let (reading, pause) = comparison.fitted(0.0, comparison.reading_time() + EFFECTS_READING);
-        actions.extend(reading);
-        (actions, length + pause)
+        let (mut actions, length) = Storyboard { stops, ..*first }.fitted(target);
+        actions.insert(0, Action::PlayAgain(first.start));
+        (actions, length)
     }
 }

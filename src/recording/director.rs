@@ -17,11 +17,10 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::layout::Rect;
 
 use super::auto;
-use super::fix::Wanted;
 use super::journal::Journal;
 use super::screen::Shown;
 use super::script::Action;
-use super::spec::RecordingSpec;
+use super::spec::{RecordingSpec, Wishes};
 use crate::command::prompt::table::Line;
 use crate::os::Exit;
 use crate::os::interrupt::{self, Interrupted};
@@ -201,13 +200,9 @@ impl Director {
     }
 
     /// Replaces the script with one that is paced by a dry run.
-    pub(super) fn automate(
-        &mut self,
-        spec: &RecordingSpec,
-        fix: Option<&Wanted>,
-    ) -> Result<(), Exit> {
+    pub(super) fn automate(&mut self, spec: &RecordingSpec, wishes: &Wishes) -> Result<(), Exit> {
         self.run.horizon = self.to;
-        let plan = auto::plan(&mut self.run, spec, fix)?;
+        let plan = auto::plan(&mut self.run, spec, wishes)?;
         self.script.actions = plan.actions.into();
         self.second_run = plan.second_run.map(Box::new);
         self.to = plan.end;
@@ -414,7 +409,6 @@ impl Director {
                     self.run.play_again(*session, at);
                 }
             }
-            Action::Compare(effects) => self.run.send(FrontEndMsg::Effects(effects)),
             Action::At(_) | Action::Wait(_) | Action::Read | Action::Digest(_) => {}
         }
     }

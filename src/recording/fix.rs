@@ -1,7 +1,5 @@
 //! Chooses the change that a demo's second run has, and words its captions.
 
-use super::story::outcome;
-use crate::experiment::effects::{MeasuredChange, Role};
 use crate::experiment::fix::Fix;
 use crate::experiment::replay::findings::Findings;
 use crate::experiment::replay::fixes::FixVerdict;
@@ -10,8 +8,6 @@ use crate::remedy::{Approach, Remedy};
 use crate::session::Session;
 use crate::text::strings::escaped;
 use crate::tui::run::Run;
-use crate::tui::scene::Scene;
-use crate::tui::state::model::Model;
 
 /// A caption has advice only up to this length.
 const CAPTION_CHARS_MAX: usize = 220;
@@ -116,7 +112,8 @@ fn fix_of(problem: &TestedProblem) -> Option<(&Fix, FixVerdict)> {
     let can_undo = problem.advice.contains(&Remedy::RollBack);
     let trials = problem.trials.iter().filter(|it| {
         let is_costly = can_undo && Approach::Application <= it.fix.approach();
-        it.fix.suggestion.is_none() && it.fix.can_be_replayed() && !is_costly
+        let is_change = it.fix.can_be_replayed() && it.fix.omitted.is_empty();
+        it.fix.suggestion.is_none() && is_change && !is_costly
     });
     let first = |verdict| trials.clone().find(|it| it.verdict == verdict);
     let trial = first(FixVerdict::Helps).or_else(|| first(FixVerdict::Untested))?;
@@ -143,10 +140,9 @@ impl Change {
         of(&joint).or_else(|| of(first))
     }
 
-    /// [`Self::tested`] for a finished run with its own captions. The error is ready to print.
-    pub(super) fn tested_or_refused(finished: &Session, run: &Run) -> Result<Self, String> {
-        Self::tested(&Findings::keeping_commands(finished), run)
-            .ok_or_else(|| error("no suggestion or tested fix improves this run", finished))
+    /// The error for a run that has no [`Self::tested`] change, ready to print.
+    pub(super) fn none_helps(finished: &Session) -> String {
+        error("no suggestion or tested fix improves this run", finished)
     }
 
     fn of(fix: &Fix, kind: Kind, run: &Run) -> Result<Self, String> {
@@ -157,16 +153,11 @@ impl Change {
             format!("error: --fix: {}{hint}", escaped(&problem.message))
         })?;
 
-        let second_run = match kind {
-            Kind::Fix => "with the fix",
-            Kind::Change => "with the change",
+        let (label, second_run) = match kind {
+            Kind::Fix => ("Fix", "with the fix"),
+            Kind::Change => ("Change", "with the change"),
         };
-        // The advice describes a change that has no plain value.
-        let transitions = if fix.has_table() && !fix.remedies.is_empty() {
-            "that change".to_owned()
-        } else {
-            fix.transitions(&run.session, run.model.theme.glyphs.arrow)
-        };
+        let transitions = fix.transitions(&run.session, run.model.theme.glyphs.arrow);
         let suggestion = fix.suggestion.as_ref();
 
         let steps: Vec<_> = fix.remedies.iter().map(|it| it.step()).collect();
@@ -174,21 +165,17 @@ impl Change {
             Some(it) => format!("{}.", it.say.trim_end_matches('.')),
             None => steps.join(" "),
         };
-        let caption = format!("The same run now plays again, with {transitions}.");
+        let caption = format!("The same run again, with {transitions}.");
 
         Ok(Self {
             session,
-            caption: with_advice(&advice, caption),
+            caption: format!("{label}: {}", with_advice(&advice, caption)),
             advice: if fix.has_real_values() && !fix.has_table() {
                 String::new()
             } else {
                 advice
             },
-            risk: if matches!(fix.approach(), Approach::Application | Approach::Weaken) {
-                fix.prices().collect::<Vec<_>>().join(" ")
-            } else {
-                String::new()
-            },
+            risk: fix.prices().collect::<Vec<_>>().join(" "),
             second_run,
             promised: suggestion.map(|it| it.promise.measure),
             transitions,
@@ -196,24 +183,17 @@ impl Change {
         })
     }
 
-    /// The last caption: the change, and what remains with it.
-    pub(super) fn closing(
-        &self,
-        model: &Model,
-        runs: [&Session; 2],
-        effects: &[MeasuredChange],
-    ) -> String {
+    /// The last caption, with the figures that the change has altered on its last line.
+    pub(super) fn closing(&self, changes: Option<&str>) -> String {
         let transitions = &self.transitions;
-        if let Some(suggestion) = &self.suggestion {
-            return format!("{suggestion} ({transitions}).");
-        }
-
-        let is_gain = effects
-            .iter()
-            .any(|it| it.role == Role::Aim && !it.is_adverse);
-        let result = outcome::with_change(&runs.map(|it| Scene::new(model, it)), is_gain);
-        let caption = format!("With {transitions}, {result} {}", self.risk);
-        with_advice(&self.advice, caption.trim_end().to_owned())
+        let caption = if let Some(suggestion) = &self.suggestion {
+            format!("{suggestion} ({transitions}).")
+        } else {
+            let caption = format!("{} With {transitions}:", self.risk);
+            with_advice(&self.advice, caption.trim_start().to_owned())
+        };
+        let changes = changes.unwrap_or("Records fare much the same.");
+        format!("{caption}\n{changes}")
     }
 }
 

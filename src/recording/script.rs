@@ -20,7 +20,6 @@ use crossterm::event::KeyEvent;
 use super::header::Header;
 use crate::command::screen::Moment;
 use crate::command::units;
-use crate::experiment::effects::MeasuredChange;
 use crate::os::input::{self, FileKind};
 use crate::rehearsal::Mode;
 use crate::rehearsal::script::ScriptProblem;
@@ -69,8 +68,6 @@ pub(super) enum Action {
     Digest(u64),
     /// Replace the run by a demo's second run, at this time.
     PlayAgain(SimTime),
-    /// Show the effects of a demo's change below its caption.
-    Compare(Vec<MeasuredChange>),
 }
 
 /// A parsed key script.

@@ -43,8 +43,16 @@ pub(crate) enum Direction {
     Scripted,
     /// The commands of a rehearsal, from the page to the debrief.
     OnCall,
-    /// The story of the incident, and then that of a change.
-    Auto(Option<Wanted>),
+    /// The timeline of the incident, and then the run with a change.
+    Auto(Wishes),
+}
+
+/// What the user has asked of a demo.
+#[derive(Clone, Debug)]
+pub(crate) struct Wishes {
+    pub(crate) fix: Option<Wanted>,
+    /// How many times faster than usual it plays.
+    pub(crate) pace: f64,
 }
 
 /// The kind of file.

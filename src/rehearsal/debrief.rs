@@ -130,6 +130,9 @@ pub(crate) struct Rendered {
     pub(crate) json: serde_json::Value,
     #[serde(skip)]
     pub(crate) text: String,
+    /// For the dashboard, whose lanes show the history.
+    #[serde(skip)]
+    pub(crate) sheet_text: String,
     /// For a file.
     #[serde(skip)]
     pub(crate) wide_text: String,

@@ -18,6 +18,7 @@ use super::watch::Watch;
 
 /// One entry of `[[narration]]`.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Caption {
     /// The text, on one line.
     pub say: String,
@@ -27,6 +28,8 @@ pub struct Caption {
     pub is_key: bool,
     /// Whether a lesson wrote it, so that it describes only the unchanged run.
     pub(crate) is_of_lesson: bool,
+    /// Whether only the second run of a demo shows it.
+    pub(crate) is_of_second_run: bool,
     pub(crate) trigger: Trigger,
     pub(crate) delay: SimSpan,
 }

@@ -43,12 +43,14 @@ impl Session {
         debrief.summary = Some(Rendered {
             json: table.json(),
             text: table.debrief_text(COLUMNS),
+            sheet_text: table.figures_text(COLUMNS),
             wide_text: table.debrief_text(FILE_COLUMNS),
             brief_text: table.brief_text(Style::default()),
         });
         debrief.timeline = Some(Rendered {
             json: serde_json::to_value(&timeline).unwrap_or_default(),
             text: text(&timeline, COLUMNS),
+            sheet_text: text(&timeline, COLUMNS),
             wide_text: text(&timeline, FILE_COLUMNS),
             brief_text: text(&timeline.commands(), COLUMNS),
         });

@@ -1,10 +1,11 @@
 //! The timeline of a finished run: its causes, the steps of their mechanisms, the actions with what
-//! each saved, and the recovery. Reports, the end card and pictures all render it.
+//! each saved, and the recovery. Reports, the end card, pictures and demos all render it.
 //!
 //! Invariant: the text of a row is true at its time.
 
 mod actions;
 mod attempt;
+mod load;
 mod recovery;
 pub(super) mod story;
 mod text;
@@ -17,6 +18,7 @@ use super::problems::Description;
 use crate::compact::Sort;
 use crate::experiment::replay::findings::Findings;
 use crate::experiment::replay::toll::Effect;
+use crate::insight::run_summary::RunSummary;
 use crate::scenario::document::Role;
 use crate::secrets::masked;
 use crate::session::Session;
@@ -46,6 +48,8 @@ pub(crate) struct Row {
     pub(crate) kind: Kind,
     /// A command line, or a clause.
     pub(crate) text: String,
+    /// The rest of the clause, for which only a caption has room.
+    sequel: &'static str,
     pub(crate) is_command: bool,
     pub(crate) note: Option<String>,
     /// What the replays say about it, in a few words.
@@ -73,6 +77,7 @@ impl Row {
             at,
             kind,
             text: escaped(text),
+            sequel: "",
             is_command: false,
             note: None,
             verdict: None,
@@ -122,7 +127,7 @@ impl Timeline {
         if findings.response.actions.is_empty() {
             return Self::default();
         }
-        let mut timeline = Self::of(run, &findings, &Description::all(&findings, run, &summary));
+        let mut timeline = Self::told(run, &summary, &findings);
         let actions = timeline
             .rows
             .iter_mut()
@@ -131,6 +136,11 @@ impl Timeline {
             row.number = Some(number);
         }
         timeline
+    }
+
+    /// The timeline that a report of these findings would have.
+    pub(crate) fn told(run: &Session, summary: &RunSummary, findings: &Findings) -> Self {
+        Self::of(run, findings, &Description::all(findings, run, summary))
     }
 
     /// The changes of a time axis, with each action and its effect in place of its commands.

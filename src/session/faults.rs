@@ -3,7 +3,6 @@
 pub(crate) mod changes;
 pub(crate) mod given;
 mod pairing;
-pub(crate) mod triggers;
 
 use crate::compact::{SortedMap, push_new};
 use crate::insight::diagnosis::triage::ProblemHarm;

@@ -29,7 +29,7 @@ impl Session {
     /// Whether the scenario has captions.
     #[doc(hidden)]
     pub fn is_narrated(&self) -> bool {
-        !self.narration().is_empty() && !self.is_on_call()
+        self.narration().iter().any(|it| !it.is_of_second_run) && !self.is_on_call()
     }
 
     /// The captions that have fired up to now, with their times, oldest first. Those of a lesson
@@ -37,8 +37,19 @@ impl Session {
     #[doc(hidden)]
     pub fn captions(&self) -> impl DoubleEndedIterator<Item = (SimTime, &Caption)> {
         let changed = self.lesson_changed_since().unwrap_or(SimTime::NEVER);
-        let fired = self.narrator.fired().filter(|_| !self.is_on_call());
+        let fired = self.narrator.fired();
+        let fired = fired.filter(|(_, it)| !it.is_of_second_run && !self.is_on_call());
         fired.filter(move |(at, caption)| !caption.is_of_lesson || *at < changed)
+    }
+
+    /// Whether the scenario has captions for the second run of a demo.
+    pub(crate) fn captions_second_run(&self) -> bool {
+        self.narration().iter().any(|it| it.is_of_second_run)
+    }
+
+    /// Those of them that have fired up to now.
+    pub(crate) fn second_run_captions(&self) -> impl Iterator<Item = (SimTime, &Caption)> {
+        self.narrator.fired().filter(|(_, it)| it.is_of_second_run)
     }
 
     /// The time, up to now, from which the run differs from the lesson that it is based on.

@@ -12,6 +12,8 @@ use crate::tui::scene::Scene;
 
 /// Cues this close together share one pause, since a dead broker causes many leader changes.
 const BURST: SimSpan = SimSpan::from_seconds(1);
+/// A group has joined and a cluster has its leaders by this time.
+const STARTED: SimTime = SimTime::from_seconds(10);
 
 /// A notable event of a run.
 #[derive(Clone, Copy, Debug)]
@@ -62,6 +64,20 @@ impl Cue<'_> {
             What::Resolved(rule) => format!("alert {} is resolved", rule.name),
             What::Step(rule) => rule.say.clone(),
             What::Judged(name, outcome) => format!("{name}: {}", outcome.word()),
+        }
+    }
+
+    /// The start-up of a run and its end are not notable.
+    pub(crate) fn is_notable(&self, scene: &Scene<'_>) -> bool {
+        let mut changes = scene.changes().iter().map(|it| it.from);
+        match self.what {
+            What::Fact(Fact::Ended) => false,
+            What::Fact(
+                Fact::GroupStable { .. }
+                | Fact::LeaderChanged { .. }
+                | Fact::ControllerChanged { .. },
+            ) => STARTED < self.at || changes.any(|it| SimTime::ZERO < it && it <= self.at),
+            _ => true,
         }
     }
 

@@ -15,14 +15,14 @@ use std::fmt;
 use crate::command::screen::Branch;
 use crate::command::screen::pane::Pane;
 use crate::insight::measurement::history::History;
-use crate::insight::observation::metrics::{Metric, PartitionMetric, TopicMetric};
+use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
 use crate::insight::verdict::expect::expectation::Bound;
 use crate::kafka::settings::JavaProducerSettings;
 use crate::session::Session;
 use crate::sim::config::Config;
 use crate::sim::fact::Fact;
-use crate::sim::ids::{PartitionIndex, ProducerIndex, TopicIndex};
+use crate::sim::ids::{PartitionIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 use crate::sim::view::{PartitionView, ProducerView, QueueView};
 use crate::tui::keys::line_edit::LineEdit;
@@ -40,8 +40,6 @@ use crate::tui::widget::time_axis::Mark;
 const PARTITIONS_SAMPLED_MAX: usize = 128;
 /// Beyond this many producers, tables read the last sample.
 const PRODUCERS_LIVE_MAX: usize = 32;
-/// The maximum number of topics with charts.
-const TOPICS_SAMPLED_MAX: usize = 4;
 /// The shortest time axis, in seconds.
 const FIRST_AXIS_SECONDS: u64 = 60;
 
@@ -78,17 +76,6 @@ impl fmt::Debug for Scene<'_> {
 /// session's series limit, panes show a dash.
 pub(crate) fn ask_for_series(session: &mut Session) {
     session.record_lanes();
-    for topic in 0..session
-        .simulation()
-        .config()
-        .topics
-        .len()
-        .min(TOPICS_SAMPLED_MAX)
-    {
-        for kind in [TopicMetric::RecordsInRate, TopicMetric::QueuedBytes] {
-            let _requested = session.track(Metric::topic(TopicIndex(topic as u16), kind));
-        }
-    }
     let partitions = session.simulation().partitions();
     let names: Vec<_> = partitions
         .take(PARTITIONS_SAMPLED_MAX)

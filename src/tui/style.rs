@@ -1,6 +1,6 @@
 //! Colours, glyphs and text fitting, shared by all parts of the terminal UI.
 
-pub(super) mod clock;
+pub(crate) mod clock;
 pub(crate) mod glyph;
 pub(super) mod output;
 pub(crate) mod shorten;

@@ -67,6 +67,10 @@ impl Shown {
         self.text.replace_range(start.., value);
     }
 
+    fn is_table(&self) -> bool {
+        self.text.contains('{')
+    }
+
     pub(super) fn is_setting(&self) -> bool {
         let is_simulated = matches!(
             self.target.kind,
@@ -137,7 +141,7 @@ impl Fix {
                     .find(|it| it.text == *text)
                     .filter(|_| !keys.contains(&key))
                 {
-                    texts.push(self.transition(shown, run, arrow));
+                    push_new(&mut texts, self.transition(shown, run, arrow));
                     keys.push(key);
                 }
             }
@@ -168,6 +172,13 @@ impl Fix {
     }
 
     fn transition(&self, shown: &Shown, run: &Session, arrow: &str) -> String {
+        // The advice describes a change that has no plain value.
+        if shown.is_table() && !self.remedies.is_empty() {
+            return shown
+                .note
+                .clone()
+                .unwrap_or_else(|| "that change".to_owned());
+        }
         let setting = shown.text.split_once('=');
         let Some((key, new)) = setting.filter(|it| !it.0.contains(' ') && !it.1.contains('='))
         else {
@@ -191,7 +202,7 @@ impl Fix {
 
     /// Whether it has a value that is a table, which a sentence cannot quote.
     pub(crate) fn has_table(&self) -> bool {
-        self.shown.iter().any(|it| it.text.contains('{'))
+        self.shown.iter().any(Shown::is_table)
     }
 
     /// The notes on some of its changes in parentheses, with a leading space; empty without any.

@@ -108,17 +108,19 @@ pub(super) fn salt(draft: &mut Draft<'_>) {
             .and_then(|it| it.existing.as_ref());
         existing.is_none_or(|it| !it.settings.cleanup_policy.compacts())
     });
+    let most = draft
+        .topics
+        .iter()
+        .map(|&it| config.partitions_of(it))
+        .max();
+    let over = (2 * most.unwrap_or(0)).clamp(8, 64);
     draft.loads(|client, load| {
         let keys = &load.keys;
         let is_routed = keys.explicit_partition.is_some()
             || client
                 .java()
                 .is_some_and(|it| matches!(it.partitioner.class, PartitionerClass::Custom(_)));
-        let salt = format!(
-            "{{hottest={},over={}}}",
-            keys.keys.len().min(HOTTEST),
-            (2 * config.partitions_of(load.topic)).clamp(8, 64)
-        );
+        let salt = format!("{{hottest={},over={over}}}", keys.keys.len().min(HOTTEST));
         if matches!(keys.choice, KeyChoice::Weighted(_)) {
             return setting(!is_routed, "key.salt", salt);
         }
@@ -126,6 +128,9 @@ pub(super) fn salt(draft: &mut Draft<'_>) {
         let key = format!("{{weighted=[{}],salt={salt}}}", weighted_list(keys)?);
         setting(!is_routed && is_few && can_divide(keys), "key", key)
     });
+    for shown in &mut draft.fix.shown {
+        shown.note = Some(format!("{over} salts for each hot key"));
+    }
 }
 
 /// Lets the partitioner spread the records that have an empty key or none, or the only key of a

@@ -81,16 +81,15 @@ impl Findings {
     pub(crate) fn untested(run: &Session, summary: &RunSummary) -> Self {
         let mut replayer = Replayer::new(run, summary, Budget::NONE);
         replayer.fixed_problems = 0;
-        replayer.keeps_commands = true;
+        replayer.measures_actions = false;
         Self::with(&mut replayer, summary)
     }
 
-    /// The findings with only such fixes as keep every command of the timeline.
-    pub(crate) fn keeping_commands(run: &Session) -> Self {
-        let summary = run.run_summary();
-        let mut replayer = Replayer::new(run, &summary, Budget::Automatic);
+    /// The findings, with no fix that leaves out the command of a fault.
+    pub(crate) fn keeping_commands(run: &Session, summary: &RunSummary) -> Self {
+        let mut replayer = Replayer::new(run, summary, Budget::Automatic);
         replayer.keeps_commands = true;
-        Self::by(replayer, &summary)
+        Self::by(replayer, summary)
     }
 
     /// The name of the error behind a part of a symptom, and when it first occurred.
@@ -177,7 +176,7 @@ impl Findings {
             .diagnoses
             .stable_sort_by_key(|it| (it.harm.first, it.harm.harm));
         findings.correct_limits(run);
-        if !replayer.keeps_commands {
+        if replayer.measures_actions {
             findings.response = replayer.measure_actions(&findings.problems);
             findings.drop_rebalances();
             let response = &findings.response;

@@ -66,21 +66,6 @@ impl TestedProblem {
         (is_better && !best.remedies.contains(&advice)).then_some(advice)
     }
 
-    /// Whether replays have shown that no fault but its own has a part in it.
-    pub(crate) fn has_no_other_fault(&self) -> bool {
-        let causes = &self.causes;
-        let is_plain = matches!(
-            causes.conclusion,
-            Conclusion::NoFault | Conclusion::Effects | Conclusion::Unrelated(_)
-        );
-        is_plain && causes.untested.is_empty() && causes.effects.len() <= self.faults.len()
-    }
-
-    /// Whether its chain names a limit that no replay has confirmed.
-    pub(crate) const fn is_limit_unconfirmed(&self) -> bool {
-        matches!(self.bottleneck, Bottleneck::Unconfirmed)
-    }
-
     /// The best trial, unless its replay has refuted it.
     pub(crate) fn proposed_fix(&self) -> Option<&Trial> {
         self.trials

@@ -40,8 +40,7 @@ impl Replayer<'_> {
     pub(super) fn rival(&mut self) -> Option<Cutoff> {
         let problem = self.triage.problems.first()?;
         let lead = problem.lead();
-        let has_responses = !self.keeps_commands && self.fixed_problems > 0;
-        if !(has_responses && self.purse.is_for_large_run() && self.can_respond(lead)) {
+        if !(self.fixed_problems > 0 && self.purse.is_for_large_run() && self.can_respond(lead)) {
             return None;
         }
         let causes = faults::behind(&self.faults, lead);

@@ -28,8 +28,8 @@ use crate::sim::ids::{BrokerIndex, ProducerIndex};
 use crate::sim::time::{SimSpan, SimTime};
 pub(crate) use changing::{Changing, Level};
 use groups::Unreplicated;
-use partitions::{Delayed, PartitionHistory};
-pub(crate) use partitions::{HotPeak, is_available};
+use partitions::Delayed;
+pub(crate) use partitions::{PartitionHistory, is_available};
 pub(crate) use producers::ProducerHistory;
 
 /// The time that counts as the present.
@@ -84,6 +84,8 @@ pub(crate) struct History {
     pub(crate) unreadable: u64,
     /// The offsets that groups have passed over without reading them.
     pub(crate) skipped: u64,
+    /// The input records that consume-transform-produce loads have written twice.
+    pub(crate) repeated: u64,
     /// The least share of a partition's replicas that is in sync.
     pub(crate) replicas: Track,
     /// The partition that lacks the most replicas, or else has the fewest.
@@ -101,7 +103,7 @@ pub(crate) struct History {
     unreplicated: Unreplicated,
     /// The samples of the last second, and the one before them.
     recent: VecDeque<Totals>,
-    /// The records that were deleted or skipped by the last sample.
+    /// The records that were deleted, skipped or repeated by the last sample.
     gone: u64,
 }
 
@@ -133,6 +135,7 @@ impl History {
             most_unread: Point::default(),
             unreadable: 0,
             skipped: 0,
+            repeated: 0,
             replicas: track(),
             weakest: None,
             least_in_sync: None,
@@ -153,7 +156,7 @@ impl History {
         first.map_or(Impact::None, |it| periods.since(it.at))
     }
 
-    const fn tracks(&self) -> [&Track; 6] {
+    pub(crate) const fn tracks(&self) -> [&Track; 6] {
         [
             &self.acked,
             &self.harmed,
@@ -172,6 +175,12 @@ impl History {
             .map(|it| it.periods.all().last().map(|it| it.to));
         let end = ends.into_iter().flatten().max()?;
         (RECOVERY <= now.since(end)).then_some(end)
+    }
+
+    /// The slowest record so far.
+    pub(crate) fn most_latency(&self) -> Point {
+        let highest = Point::new(self.latency.series.total().max.max(0.0), Impact::None);
+        self.latency.peak.unwrap_or(highest)
     }
 
     /// The slowest record of the last second.
@@ -243,7 +252,7 @@ impl History {
     }
 
     fn sample_harm(&mut self, totals: Totals, sources: Sources<'_>, tick: Tick) {
-        let gone = self.skipped + sources.accounts.simulation.records_deleted();
+        let gone = self.skipped + self.repeated + sources.accounts.simulation.records_deleted();
         let added = gone.saturating_sub(std::mem::replace(&mut self.gone, gone));
 
         let rate = (totals.harmed.value + added as f64) / tick.sample.as_seconds();
@@ -287,9 +296,12 @@ impl History {
         let mut worst = (Point::default(), 0.0);
         let mut longest = 0.0_f64;
         self.skipped = 0;
+        self.repeated = 0;
         self.unreadable = 0;
         for (view, account) in views.groups.iter().zip(accounts.groups) {
             self.skipped += accounts.offsets_skipped(view);
+            let source = accounts.simulation.source_totals(view.index);
+            self.repeated += source.map_or(0, |it| it.duplicates);
             let unreadable = self.unreplicated.unreadable(view, tick.now);
             let unread = groups::unread(view, account, unreadable, sources);
             self.partitions.sample_reading(view, unread.impact, tick);

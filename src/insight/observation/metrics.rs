@@ -21,7 +21,7 @@ pub(crate) use listing::listing;
 #[cfg(test)]
 pub(crate) use listing::reference;
 pub use registry::Metric;
+pub(crate) use registry::cluster::BrokerMetric;
 pub use registry::cluster::PartitionMetric;
-pub(crate) use registry::cluster::{BrokerMetric, TopicMetric};
 pub(crate) use registry::consumer::GroupMetric;
 pub(crate) use registry::producer::OwnMetric;

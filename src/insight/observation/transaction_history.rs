@@ -41,6 +41,11 @@ const SCRIPTED: SimSpan = SimSpan::from_seconds(2);
 
 /// The longest that the loads' transactions block readers when nothing is wrong.
 pub(crate) fn routine_wait(config: &Config) -> SimSpan {
+    planned_length(config) + STALL
+}
+
+/// The longest that a transaction of the loads is meant to stay open.
+pub(crate) fn planned_length(config: &Config) -> SimSpan {
     let planned = |load: &LoadConfig| match load.transaction?.ends {
         TransactionEnd::Every(span) => Some(span),
         TransactionEnd::Records(records) => {
@@ -55,7 +60,7 @@ pub(crate) fn routine_wait(config: &Config) -> SimSpan {
         .iter()
         .flat_map(|it| &it.loads)
         .filter(|it| it.replay.is_none());
-    loads.filter_map(planned).max().unwrap_or(SCRIPTED) + STALL
+    loads.filter_map(planned).max().unwrap_or(SCRIPTED)
 }
 
 /// What a lane records: states, then events.
@@ -109,6 +114,11 @@ impl Lane {
 
     pub(crate) fn is(&self, state: Activity) -> bool {
         self.tracks[state as usize].is_active()
+    }
+
+    /// Since when a partition's last stable offset has stood still below its high watermark.
+    pub(crate) fn held_since(&self) -> Option<SimTime> {
+        self.held_at.map(|it| it.1)
     }
 
     /// The epoch that an initialization at this time got.
@@ -195,6 +205,22 @@ pub(crate) struct TransactionHistory {
 }
 
 impl TransactionHistory {
+    /// The stalls of last stable offsets. A merged run is left out, since it also covers the time
+    /// between several.
+    pub(crate) fn stalls(&self) -> impl Iterator<Item = (TopicPartition, &Run)> {
+        self.partitions.iter().flat_map(|(&partition, lane)| {
+            let runs = lane.runs(Activity::Stalled).iter();
+            runs.filter(|it| it.count == 1)
+                .map(move |it| (partition, it))
+        })
+    }
+
+    /// The length of the longest of them so far.
+    pub(crate) fn longest_wait(&self, now: SimTime) -> SimSpan {
+        let lengths = self.stalls().map(|(_, it)| it.to.min(now).since(it.from));
+        lengths.max().unwrap_or_default()
+    }
+
     pub(in crate::insight) fn observe(&mut self, output: &EventBatch, config: &Config) {
         if !config.is_transactional() {
             return;

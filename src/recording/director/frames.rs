@@ -149,7 +149,7 @@ impl Director {
     pub(super) fn take(&mut self) -> Take {
         let marker = self
             .marker()
-            .map(|label| text::visible(&label).into_owned());
+            .map(|label| text::visible(&label.replace('\n', " ")).into_owned());
         if marker.is_some() {
             self.shown.forget();
         }

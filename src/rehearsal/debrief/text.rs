@@ -32,6 +32,11 @@ impl Page {
         Self::whole(debrief, |it| &it.text)
     }
 
+    /// The same for the dashboard.
+    pub(crate) fn sheet(debrief: &Debrief) -> Self {
+        Self::whole(debrief, |it| &it.sheet_text)
+    }
+
     pub(super) fn whole(debrief: &Debrief, form: fn(&Rendered) -> &String) -> Self {
         let mut page = Self::result(debrief);
         page.cause(debrief, |it| it);

@@ -61,9 +61,22 @@ impl SummaryTable {
     /// The table for a debrief: the delivery, and the rows that are not fine.
     pub(in crate::report) fn debrief_text(&self, columns: usize) -> String {
         let mut table = self.clone();
-        let is_shown = |it: &Row| it.kind == RowKind::Delivery || it.mark > Some(Mark::Ok);
-        table.rows.retain(is_shown);
+        table.rows.retain(is_in_debrief);
         table.draw(columns, Style::default(), |_| usize::MAX)
+    }
+
+    /// The same without the axis and the sparklines.
+    pub(in crate::report) fn figures_text(&self, columns: usize) -> String {
+        let mut text = String::new();
+        for row in self.rows.iter().filter(|it| is_in_debrief(it)) {
+            let mark = row.mark.map_or(' ', |it| it.symbol(Style::default()));
+            let mut head = format!("  {mark} {}", <&str>::from(row.kind));
+            for line in lines(&row.clauses, columns - SPARKLINE_START) {
+                append(&mut text, format_args!("{head:SPARKLINE_START$}{line}\n"));
+                head.clear();
+            }
+        }
+        text
     }
 
     fn draw(&self, columns: usize, style: Style, lines_max: fn(&Row) -> usize) -> String {
@@ -111,6 +124,10 @@ impl SummaryTable {
             self.clock.short_time(self.end)
         )
     }
+}
+
+fn is_in_debrief(row: &Row) -> bool {
+    row.kind == RowKind::Delivery || row.mark > Some(Mark::Ok)
 }
 
 /// Breaks lines between clauses, and within a clause only if it is too long for a line.

@@ -3,13 +3,15 @@
 use super::{Kind, Row};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::experiment::replay::problem::TestedProblem;
-use crate::insight::diagnosis::warning::Subject;
+use crate::insight::diagnosis::triage::Symptom;
+use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::insight::diagnosis::why::Mechanism;
 use crate::insight::measurement::impact::{Period, RECOVERY};
 use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
+use crate::sim::view::EndedBy;
 
 /// Trouble is observed at least this often.
 const PRECISION: SimSpan = SimSpan::from_seconds(1);
@@ -153,7 +155,20 @@ impl Victims<'_> {
         for row in &mut rows {
             row.is_detail |= is_detail;
         }
+        rows.extend(self.turning_point(&rows, others));
         rows
+    }
+
+    /// When the backlog of a single group was largest, if it then took a while to catch up.
+    fn turning_point(&self, own: &[Row], others: &[Row]) -> Option<Row> {
+        let ([subject @ Subject::Group(group)], [recovery]) = (&self.subjects[..], own) else {
+            return None;
+        };
+        let (_, at) = self.run.accounts().groups.get(group.index())?.peak_backlog;
+        let is_new = others.iter().any(|it| !it.is_command && it.at < at);
+        let text = self.subject(&[*subject], ["begins", "begin"]) + " to catch up";
+        (is_new && at + RECOVERY < recovery.at && recovery.at < self.run.now())
+            .then(|| Row::new(at, Kind::Step, &text).detail_if(true))
     }
 
     /// When their trouble in a period ended, with those for which it did at about that time. That
@@ -204,9 +219,12 @@ impl Victims<'_> {
         // A group is observed once a second, and was still behind at the end of its period.
         let is_group = matches!(subjects[0], Subject::Group(_));
         let at = to + if is_group { PRECISION } else { SimSpan::ZERO };
-        let reason = self
-            .reason(problems, at)
-            .filter(|_| has_recovered && !is_group);
+        let reason = if is_group {
+            self.timeout(problems, at)
+        } else {
+            self.reason(problems, at)
+        };
+        let reason = reason.filter(|_| has_recovered);
 
         let subject = self.subject(subjects, ["has", "have"]);
         let participle = self.words[1];
@@ -214,7 +232,7 @@ impl Victims<'_> {
             let text = format!("{subject} not {participle}");
             return Some(Row::new(now, Kind::Recovery, &text).detail_if(true));
         }
-        let is_detail = reason.is_none();
+        let is_detail = reason.is_none() || is_group;
         let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
         has_recovered.then(|| Row::new(at, Kind::Recovery, &text).detail_if(is_detail))
     }
@@ -232,6 +250,19 @@ impl Victims<'_> {
         };
         let curves = self.run.insight().curves.producers.get(&producer);
         curves.is_some_and(|it| at < it.last_ack)
+    }
+
+    /// The timeout that has just ended the readers' wait for a transaction.
+    fn timeout(&self, problems: &[&TestedProblem], at: SimTime) -> Option<String> {
+        let waits = Symptom::Warning(WarningKind::ReadersWaitForTransaction);
+        problems.iter().find(|it| it.lead().symptom == waits)?;
+        let simulation = self.run.simulation();
+        let producers = simulation.config().producers.iter();
+        let ids = producers.filter_map(|it| it.client.transactional_id());
+        let mut aborts = ids.filter_map(|it| simulation.last_abort(it));
+        aborts
+            .any(|it| it.by == Some(EndedBy::Timeout) && it.at <= at && at <= it.at + RECOVERY)
+            .then(|| ", after a transaction timeout".to_owned())
     }
 
     /// The event in the cluster that has just ended the wait for a broker.

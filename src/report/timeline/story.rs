@@ -1,6 +1,6 @@
 //! The rows of one problem: its causes, and the steps from those to its harm.
 
-use super::{Kind, Row};
+use super::{Kind, Row, load};
 use crate::compact::{Sort, SortedSet, push_new};
 use crate::experiment::replay::bottleneck::Bottleneck;
 use crate::experiment::replay::causes::{Attribution, Causes, Conclusion};
@@ -14,9 +14,9 @@ use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
 use crate::remedy::Remedy;
 use crate::session::Session;
-use crate::session::faults::triggers::Kind as TriggerKind;
 use crate::session::faults::{self, Fault};
-use crate::sim::time::SimTime;
+use crate::sim::command::{Command, ConsumerFault};
+use crate::sim::time::{SimSpan, SimTime};
 
 /// The most links that become steps of a problem that is told in full. Any other has one.
 const STEPS_MAX: usize = 2;
@@ -143,6 +143,7 @@ impl<'a> Story<'a> {
         // A delay needs no row of its own where a step shows it.
         let is_counted = matches!(self.harm.symptom, Symptom::Records(_));
         let is_needed = is_counted || (is_full && steps.is_empty() && buffer.is_none());
+        let is_lag = is_full && self.harm.symptom == Symptom::Warning(WarningKind::LagGrows);
         if is_counted && !is_full {
             steps.clear();
         }
@@ -151,7 +152,10 @@ impl<'a> Story<'a> {
             let is_detail = index > 0 && step.is_detail;
             rows.push(step.detail_if(is_detail));
         }
-        rows.extend(harm.filter(|_| is_needed));
+        rows.extend(
+            harm.filter(|_| is_needed || is_lag)
+                .map(|it| it.detail_if(!is_needed)),
+        );
         rows
     }
 
@@ -204,6 +208,11 @@ impl<'a> Story<'a> {
             Mechanism::SlowBroker(_) | Mechanism::Failover => has(Remedy::RepairBroker),
             Mechanism::Overload(_) => has(Remedy::LowerRate),
             Mechanism::SlowConsumers => has(Remedy::FasterConsumers),
+            Mechanism::AbsentMember => {
+                use ConsumerFault::Pause;
+                let mut steps = self.faults.iter().flat_map(|it| it.steps());
+                steps.any(|it| matches!(it, Command::Consumer(_, Pause) | Command::Group(_, Pause)))
+            }
             Mechanism::Condition(
                 kind @ (WarningKind::SkewedPartitions | WarningKind::LagGrows),
                 _,
@@ -323,7 +332,17 @@ impl<'a> Story<'a> {
         };
         let is_own = matches!(self.harm.symptom.class(), Class::Delivery | Class::Delay)
             && (self.began()..=victims.last).contains(&at);
-        is_own.then(|| Row::new(at, Kind::Step, &text).detail_if(!is_pinned))
+        let has_waited = simulation.producer_totals(producer).true_wait > SimSpan::ZERO;
+        let is_short = has_waited && self.run.accounts().producer(producer).never_sent > 0;
+        let sequel = match (is_short, is_queue) {
+            (false, _) => "",
+            (true, false) => ", so send() blocks and records are never sent",
+            (true, true) => ", so produce() blocks and records are never sent",
+        };
+        is_own.then(|| Row {
+            sequel,
+            ..Row::new(at, Kind::Step, &text).detail_if(!is_pinned)
+        })
     }
 
     /// The rows of the commands behind it. An action has its own row, whatever harm it did.
@@ -451,13 +470,24 @@ impl<'a> Story<'a> {
             .min()
             .unwrap_or(self.onset());
 
-        let mut triggers = self.run.triggers();
-        triggers.retain(|it| it.kind == TriggerKind::Load && it.at <= first);
+        let mut steps = self.run.load_steps();
+        steps.retain(|it| !it.is_relief() && it.at <= first);
+        steps.stable_sort_by_key(|it| it.at);
         let is_about_load = self.cause.mechanisms().any(is_about_load);
-        let mut cause = match (&triggers[..], links.first().copied()) {
-            ([step], _) if is_about_load => {
-                links.retain(|it| !matches!(it.1, Mechanism::Overload(_)));
-                Row::new(step.at, Kind::Cause, &step.clause)
+        let mut cause = match (&steps[..], links.first().copied()) {
+            ([step, others @ ..], _)
+                if is_about_load && others.iter().all(|it| it.at == step.at) =>
+            {
+                // The clause of a hot key names its partition, which is the reason for the skew.
+                let is_told = |it| match it {
+                    Mechanism::Overload(_) => true,
+                    Mechanism::Reason => step.key().is_some(),
+                    _ => false,
+                };
+                links.retain(|it| !is_told(it.1));
+                let config = self.run.simulation().config();
+                let clauses: Vec<_> = steps.iter().map(|it| load::clause(it, config)).collect();
+                Row::new(step.at, Kind::Cause, &clauses.join(", and "))
             }
             (_, Some((link, _))) => {
                 links.remove(0);
@@ -465,7 +495,7 @@ impl<'a> Story<'a> {
                     self.harm.symptom,
                     Symptom::Warning(WarningKind::SkewedPartitions | WarningKind::UnusedPartitions)
                 );
-                let is_constant = is_skew && self.run.triggers().is_empty();
+                let is_constant = is_skew && self.run.all_changes().is_empty();
                 Row::new(
                     if is_constant { SimTime::ZERO } else { first },
                     Kind::Cause,

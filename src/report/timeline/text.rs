@@ -29,6 +29,21 @@ impl Row {
         self.numbered(&(note.unwrap_or_default() + &self.text))
     }
 
+    /// The row without its time, for a demo. A command is marked as code.
+    pub(crate) fn caption(&self, is_ascii: bool) -> String {
+        let mut row = self.clone();
+        if self.is_command {
+            row.text = format!("`{}`", self.text.replace('`', "'"));
+        }
+        let verdict = self.verdict.as_ref().map(|it| format!(" ({it})"));
+        let symbol = self.kind.symbol(is_ascii);
+        format!(
+            "{symbol} {}{}",
+            row.labelled() + self.sequel,
+            verdict.unwrap_or_default()
+        )
+    }
+
     pub(super) fn numbered(&self, label: &str) -> String {
         let number = self.number.map(|it| format!("{it}. "));
         number.unwrap_or_default() + label

@@ -68,5 +68,11 @@ pub(super) static NARRATION: TableSpec = TableSpec {
             "false",
             "marks the key moment, for `kdrill shot --at key`",
         ),
+        default(
+            "second-run",
+            Kind::Flag,
+            "false",
+            "appears only in the second run of `kdrill record --auto`, which has the fix",
+        ),
     ],
 };

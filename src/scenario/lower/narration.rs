@@ -234,6 +234,7 @@ fn caption(
         say: words.join(" "),
         focus: fields.text("focus").and_then(NamedPane::find),
         is_key: fields.flag("key"),
+        is_of_second_run: fields.flag("second-run"),
         is_of_lesson: world.ancestry.is_of_lesson(fields.span_of("say").source),
         trigger,
         delay,

@@ -202,6 +202,13 @@ impl LoadStep<'_> {
         }
     }
 
+    pub(crate) fn is_relief(&self) -> bool {
+        let rates = self
+            .rates
+            .map(|it| it.map(|it| it.micro_records_per_second));
+        rates.is_some_and(|[old, new]| new < old)
+    }
+
     fn change(&self) -> Change {
         let Some([_, step]) = self.rates else {
             let labels = vec![format!("{} starts", self.service), "start".to_owned()];

@@ -80,18 +80,14 @@ fn focus(plan: &Plan, at: Position, scene: &Scene<'_>) -> Vec<Msg> {
     if plan.console.contains(at) {
         return vec![Msg::OpenPrompt];
     }
-    for (slots, flip) in [
-        (&plan.dashboard.slots, None),
-        (&plan.beside, plan.captions.and(Some(Msg::Flip))),
-    ] {
-        // A border shared by two panes belongs to the lower one, whose title is on it.
-        let under = slots.iter().filter(|slot| slot.outline.contains(at));
-        if let Some(slot) = under.max_by_key(|slot| slot.outline.y) {
-            return flip
-                .into_iter()
-                .chain([Msg::Focus(scene.shown(slot))])
-                .collect();
-        }
-    }
-    Vec::new()
+    // A border shared by two panes belongs to the lower one, whose title is on it.
+    let own = plan.dashboard.slots.iter().map(|it| (it, None));
+    let other = plan
+        .beside
+        .iter()
+        .map(|it| (it, scene.branch.map(|_| Msg::Flip)));
+    let under = own.chain(other).filter(|it| it.0.outline.contains(at));
+    let chosen = under.max_by_key(|it| it.0.outline.y).into_iter();
+    let messages = chosen.flat_map(|(slot, flip)| [flip, Some(Msg::Focus(scene.shown(slot)))]);
+    messages.flatten().collect()
 }

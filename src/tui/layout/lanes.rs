@@ -21,6 +21,9 @@ const TEXT_CELLS_MAX: u16 = 44;
 const VIEW_ROWS: [u16; 3] = [6, 9, 14];
 /// The mean rows of the summary's lanes before a flat pane grows.
 const SUMMARY_LANE_ROWS: u16 = 4;
+/// More changing partitions than this behave alike, and only the worst few need their own lanes.
+const OWN_LANES_MAX: u16 = 6;
+const ALIKE_LANES: u16 = 3;
 /// On call, each pane gets up to about this many rows before the rest goes to the logs.
 const ON_CALL_ROUNDS: u16 = 10;
 
@@ -179,7 +182,12 @@ impl Content {
             }
         }
         if !self.has_view[2] {
-            self.partitions = self.partitions.min(changing[2].saturating_add(1));
+            let own = if OWN_LANES_MAX < changing[2] {
+                ALIKE_LANES
+            } else {
+                changing[2]
+            };
+            self.partitions = self.partitions.min(own + 1);
         }
         self.grow_lanes(rows);
         rows.grow(Part::Summary, self.summary * SUMMARY_LANE_ROWS);

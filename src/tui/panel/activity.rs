@@ -129,7 +129,7 @@ fn warning_blocks(scene: &Scene<'_>, width: u16) -> impl Iterator<Item = Block> 
         };
 
         let lines = match (first.service(simulation), group.len()) {
-            _ if scene.is_expanded() => warnings::active_lines(theme, first, width),
+            _ if scene.is_expanded() => warnings::active_lines(scene, first, width),
             (Some(service), count @ 2..) => headline(&format!(
                 "{service}: {count} {}",
                 first.kind.definition().summary

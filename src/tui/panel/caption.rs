@@ -6,15 +6,12 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
-use super::changes;
-use crate::experiment::effects::MeasuredChange;
 use crate::insight::observation::events::log::Marker;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::wrap;
-use crate::tui::cue::{self, Cue, What};
-use crate::tui::layout::right_of;
+use crate::tui::cue::{self, What};
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 use crate::tui::state::pace::Motion;
@@ -37,9 +34,6 @@ const GRACE: SimSpan = SimSpan::from_seconds(2);
 const ROWS_MAX: u16 = 3;
 /// A demo has the line of the footer too.
 const DEMO_ROWS_MAX: u16 = ROWS_MAX + 1;
-/// A group has joined and a cluster has its leaders by this time.
-const STARTED: SimTime = SimTime::from_seconds(10);
-
 /// The band's height without narration.
 pub fn lines(model: &Model, width: u16) -> u16 {
     tour_rows(model).max(reserved_rows(model, width))
@@ -92,10 +86,6 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
             (text, theme.styles.text.plain),
         );
     }
-    let area = match scene.demo().filter(|it| !it.effects.is_empty()) {
-        Some(demo) => draw_effects(scene, &demo.effects, area, buffer),
-        None => area,
-    };
 
     let lead = match scene.model.settings.presenter {
         Switch::On => clock(scene),
@@ -115,20 +105,6 @@ pub fn draw(scene: &Scene<'_>, area: Rect, buffer: &mut Buffer) {
     draw_text(scene, area, buffer, &lead, text);
 }
 
-/// Draws a demo's effects in the last line of an area, and returns the other lines.
-fn draw_effects(
-    scene: &Scene<'_>,
-    effects: &[MeasuredChange],
-    area: Rect,
-    buffer: &mut Buffer,
-) -> Rect {
-    let height = area.height.saturating_sub(1).max(1);
-    let inside = right_of(area, MARGINS - 1);
-    let line = changes::inline(scene.theme(), effects, inside.width);
-    text::put_line_cut(buffer, inside, height, &line, scene.theme().glyphs.ellipsis);
-    Rect { height, ..area }
-}
-
 /// The lines that a demo gives to a caption on a screen of this width.
 pub(crate) fn demo_lines_of(caption: &str, width: u16) -> u16 {
     lines_of(caption, width).min(DEMO_ROWS_MAX)
@@ -141,9 +117,9 @@ fn lines_of(caption: &str, width: u16) -> u16 {
 
 /// The lines of a caption. No number is parted from its unit.
 fn wrapped(caption: &str, width: u16) -> Vec<String> {
-    let caption = caption.replace('\n', " ");
-    let lines = text::wrap(&wrap::bind_units(&text::visible(&caption)), width);
-    lines.iter().map(|it| wrap::unbind_units(it)).collect()
+    let fold = |line| text::fold(&wrap::bind_units(&text::visible(line)), width);
+    let lines = caption.split('\n').flat_map(fold);
+    lines.map(|it| wrap::unbind_units(&it)).collect()
 }
 
 /// Draws a text to the right of the lines of `lead`, in an area of at least one line.
@@ -276,20 +252,11 @@ fn current_text(scene: &Scene<'_>) -> Text {
     }
 }
 
-/// The latest fault, consequence or recovery, with its time. A run's start-up and its end are not
-/// notable.
+/// The latest fault, consequence or recovery, with its time.
 pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
     let past = || scene.changes().iter().filter(|it| it.from <= scene.now());
-    let first = past().map(|it| it.from).find(|&it| it > SimTime::ZERO);
-    let is_notable = |cue: &&Cue<'_>| match cue.what {
-        What::Fact(Fact::Ended) => false,
-        What::Fact(
-            Fact::GroupStable { .. } | Fact::LeaderChanged { .. } | Fact::ControllerChanged { .. },
-        ) => STARTED < cue.at || first.is_some_and(|it| it <= cue.at),
-        _ => true,
-    };
     let cues = cue::so_far(scene);
-    let cue = cues.iter().rfind(is_notable);
+    let cue = cues.iter().rfind(|it| it.is_notable(scene));
 
     let ends = past().filter_map(|it| Some((it.to?, it)));
     let ended = ends

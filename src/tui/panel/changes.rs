@@ -1,4 +1,4 @@
-//! The figures in which two runs differ, for what-ifs, forks, the end card and recordings.
+//! The figures in which two runs differ, for what-ifs, forks and the end card.
 
 use ratatui::text::{Line, Span};
 
@@ -7,45 +7,12 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
 pub(super) const ROWS_MAX: usize = 3;
-const GAP: &str = "    ";
 
 /// The new harm to records that has no row.
 pub(super) fn other_harm(theme: &Theme, effects: &[MeasuredChange], rows: usize) -> Option<String> {
     let harms = effects.iter().skip(rows).filter(|it| it.role == Role::Harm);
     let harms: Vec<_> = harms.map(|it| it.text(theme.glyphs.arrow)).collect();
     (!harms.is_empty()).then(|| format!("also {}", harms.join(", ")))
-}
-
-/// As many effects as fit into one line. What is worse is amber, and is left out last.
-pub(super) fn inline(theme: &Theme, effects: &[MeasuredChange], width: u16) -> Line<'static> {
-    let cells = |it: &&MeasuredChange| text::width(&it.text(theme.glyphs.arrow)) + text::width(GAP);
-    let mut shown: Vec<_> = effects.iter().collect();
-    while shown.len() > 1 && shown.iter().map(cells).sum::<u16>() > width + text::width(GAP) {
-        let gain = shown[1..].iter().rposition(|it| !it.is_adverse);
-        shown.remove(gain.map_or(shown.len() - 1, |it| it + 1));
-    }
-
-    let spans = |effect: &&MeasuredChange| {
-        let [before, after] = &effect.shown;
-        let style = if effect.is_adverse {
-            theme.styles.tone.warn
-        } else {
-            theme.styles.text.accent
-        };
-        [
-            theme.plain(format!(
-                "{} {before} {} ",
-                effect.label.replace('`', ""),
-                theme.glyphs.arrow
-            )),
-            Span::styled(format!("{after}{GAP}"), style),
-        ]
-    };
-    let mut line: Line<'_> = shown.iter().flat_map(spans).collect();
-    if let Some(last) = line.spans.last_mut() {
-        last.content = last.content.trim_end().to_owned().into();
-    }
-    line
 }
 
 /// One aligned line for each effect.

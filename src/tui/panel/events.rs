@@ -21,6 +21,7 @@ use crate::text::number;
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::panes::RowKey;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 pub(super) use errors::{fitted, latest_errors, latest_exception, truncated};
@@ -190,18 +191,18 @@ impl<'a> Item<'a> {
     }
 
     /// ` ×300 producers`, ` ×12`, ` ×12 since 8.0s` or ` ×12 until 9.0s`; empty for a single event.
-    fn repeats(&self, theme: &Theme) -> String {
-        let times = theme.glyphs.times;
+    fn repeats(&self, scene: &Scene<'_>) -> String {
+        let times = scene.theme().glyphs.times;
+        let clock = RunClock::of(scene.session);
         match (self.burst.and_then(Burst::subjects), self.earlier) {
             (Some((count, noun)), _) => format!(" {times}{} {noun}", number::count(count as u64)),
             (None, Some((first, count))) => {
                 let count = number::count(count + self.row.count);
-                format!(" {times}{count} since {:.1}s", first.as_seconds())
+                format!(" {times}{count} since {}", clock.tenths(first))
             }
             _ if self.exception().is_some() && self.last_at().since(self.row.at) >= LASTING => {
                 let count = number::count(self.row.count);
-                let last = self.last_at().as_seconds();
-                format!(" {times}{count} until {last:.1}s")
+                format!(" {times}{count} until {}", clock.tenths(self.last_at()))
             }
             _ if self.row.count > 1 => format!(" {times}{}", number::count(self.row.count)),
             _ => String::new(),
@@ -300,10 +301,10 @@ fn style_of(theme: &Theme, severity: Severity) -> (&'static str, Style) {
 pub(super) fn wrapped(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     let theme = scene.theme();
     let Row { at, fact, .. } = item.row;
-    let repeats = item.repeats(theme);
-    let time = at.as_seconds();
+    let repeats = item.repeats(scene);
+    let time = RunClock::of(scene.session).tenths(at);
     let message = sentence(fact, scene.config());
-    let text = format!("{time:.1}s {message}{repeats}");
+    let text = format!("{time} {message}{repeats}");
     let style = match severity(fact) {
         Severity::Info => theme.styles.text.dim,
         _ => theme.styles.text.plain,
@@ -323,9 +324,13 @@ fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     } else {
         styles.text.plain
     };
-    let decimals = if width < WIDTH_PRECISE { 1 } else { 3 };
-    let cells = format!("{:.decimals$}", scene.now().as_seconds()).len();
-    let time = format!("{:>cells$.decimals$}s ", entry.at.as_seconds());
+    let show = if width < WIDTH_PRECISE {
+        RunClock::tenths
+    } else {
+        RunClock::exact
+    };
+    let [now, at] = [scene.now(), entry.at].map(|it| show(RunClock::of(scene.session), it));
+    let time = format!("{at:>0$} ", now.len());
     let mut message = text::visible(&sentence(entry.fact, scene.config())).into_owned();
     if entry.count > 1 && matches!(entry.fact, Fact::Connected { .. }) {
         // The count covers all nodes, not only the one in the message.
@@ -337,7 +342,7 @@ fn lines(scene: &Scene<'_>, item: &Item<'_>, width: u16) -> Vec<Line<'static>> {
     if width >= if scene.is_expanded() { 100 } else { 140 } {
         spans.push(theme.dim(format!("{:<21} ", kind_name(entry.fact))));
     }
-    let repeats = item.repeats(theme);
+    let repeats = item.repeats(scene);
     let used: u16 = spans.iter().map(|it| text::width(&it.content)).sum();
     if item.wraps() {
         return hanging(spans, &format!("{lead}{repeats}{rest}"), plain, width);

@@ -4,7 +4,6 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
-use ratatui::widgets::Widget;
 
 use super::Panel;
 use super::lanes::buffer::limit;
@@ -21,7 +20,7 @@ use crate::tui::state::listing::Listing;
 use crate::tui::state::scroll::Extent;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
-use crate::tui::widget::bar::{Part, StackedBar};
+use crate::tui::widget::bar::{Part, stacked};
 use crate::tui::widget::legend::legend;
 
 /// The states of a buffer, in bytes or in librdkafka's messages.
@@ -42,10 +41,7 @@ pub(super) struct Details<'a> {
 }
 
 /// Why a producer has no client to show, if it has none.
-pub(super) fn absence(view: Option<&ProducerView>) -> Option<&'static str> {
-    let Some(view) = view else {
-        return Some("no producers");
-    };
+pub(super) fn absence(view: &ProducerView) -> Option<&'static str> {
     match view.state {
         ProcessState::NotStarted => Some("not started"),
         ProcessState::Exited => Some("exited"),
@@ -56,15 +52,17 @@ pub(super) fn absence(view: Option<&ProducerView>) -> Option<&'static str> {
     }
 }
 
+/// The followed producer, or why there is no client to show.
+pub(super) fn client(scene: &Scene<'_>) -> Result<ProducerView, &'static str> {
+    let view = scene.view(scene.producer().ok_or("no producers")?);
+    absence(&view).map_or(Ok(view), Err)
+}
+
 impl<'a> Contents<'a> {
     pub(super) fn read(scene: &Scene<'a>) -> Self {
-        let view = scene.producer().map(|it| scene.view(it));
         Self {
             theme: scene.theme(),
-            view: match absence(view.as_ref()) {
-                None => view.ok_or(""),
-                Some(why) => Err(why),
-            },
+            view: client(scene),
         }
     }
 
@@ -130,8 +128,7 @@ impl<'a> Contents<'a> {
             glyph: self.theme.glyphs.free,
             style: self.theme.styles.buffer.free,
         };
-        let parts = &parts;
-        StackedBar { parts, total, rest }.render(line, buffer);
+        text::put_line(buffer, line, 0, &stacked(&parts, total, rest, line.width));
     }
 
     /// The legend of the gauge, and the sums. Java allocates whole batches, so its buffer can be

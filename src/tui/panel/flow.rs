@@ -16,7 +16,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::Widget;
 
 use super::Panel;
 use super::fill::{self, Contents};
@@ -38,7 +37,7 @@ use crate::tui::state::steady::Part;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
 use crate::tui::style::theme::{Charset, Theme};
-use crate::tui::widget::bar::{self, StackedBar};
+use crate::tui::widget::bar;
 use crate::tui::widget::legend;
 use rows::Row;
 
@@ -144,7 +143,7 @@ fn is_visible(scene: &Scene<'_>, obstacle: Obstacle) -> bool {
 /// A producer's pipeline with the obstacles to show. It is empty without a client.
 pub(crate) fn visible_pipeline(scene: &Scene<'_>, producer: ProducerIndex) -> Pipeline {
     let mut pipeline = Pipeline::of(producer, scene.session.simulation());
-    if fill::absence(Some(&pipeline.view)).is_some() {
+    if fill::absence(&pipeline.view).is_some() {
         pipeline.routes.clear();
         pipeline.bottlenecks.clear();
     }
@@ -322,7 +321,7 @@ impl<'a> Picture<'a> {
             self.draw_route(index, right_of(line, x), buffer);
         }
         if self.rows.is_empty() {
-            let note = fill::absence(Some(&self.pipeline.view)).unwrap_or("nothing queued yet");
+            let note = fill::absence(&self.pipeline.view).unwrap_or("nothing queued yet");
             text::put(buffer, queues, (0, 0), note, theme.styles.text.dim);
         }
         let last = below(area, 1 + body.height);
@@ -462,13 +461,8 @@ impl<'a> Picture<'a> {
                 style,
             }
         });
-        let bar = StackedBar {
-            parts: &parts,
-            total,
-            rest: parts[1],
-        };
-        let width = length.min(line.width);
-        bar.render(Rect { width, ..line }, buffer);
+        let bar = bar::stacked(&parts, total, parts[1], length.min(line.width));
+        text::put_line(buffer, line, 0, &bar);
     }
 
     /// The first row of a route has the connection and the leader; the others join it.

@@ -18,6 +18,7 @@ use crate::tui::state::front_end::Files;
 use crate::tui::state::msg::Msg;
 use crate::tui::state::pace::{Motion, Pace, Speed};
 use crate::tui::state::playback::Life;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 
 /// In a narrower header, an alarm or a lesson's result displaces the actual speed and the seed.
@@ -165,7 +166,7 @@ fn seeking(scene: &Scene<'_>, to: SimTime) -> Line<'static> {
     let left = left.map_or(String::new(), |left| {
         format!(", {:.1} s left", left.as_secs_f64())
     });
-    let to = scene.session.clock().time(to);
+    let to = RunClock::of(scene.session).exact(to);
     Line::from(vec![
         Span::styled(format!("seeking to {to}"), styles.tone.warn),
         Span::styled(left, styles.text.dim),

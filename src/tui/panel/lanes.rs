@@ -37,7 +37,7 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use crate::tui::widget::frame::inside;
 use crate::tui::widget::lane::{Bars, Columns, Scale, appearance};
-use crate::tui::widget::time_axis::TimeAxis;
+use crate::tui::widget::time_axis::{TICK_JOINT, ticks};
 pub(super) use detailed::Detailed;
 pub(crate) use faults::overlaps;
 pub(crate) use pairs::differences;
@@ -70,6 +70,8 @@ pub(super) struct Lane {
     pub(super) brief: Option<Line<'static>>,
     /// Whether `brief` has replaced the text.
     pub(super) is_abridged: bool,
+    /// What `brief` stands for, in forms for a border from the longest to the shortest.
+    pub(super) in_full: Vec<Line<'static>>,
     /// Whether the text is a list, which begins in the first row.
     pub(super) is_list: bool,
     /// The outcome of the run so far, which replaces the text beside another run.
@@ -93,6 +95,7 @@ impl Lane {
             text,
             brief: None,
             is_abridged: false,
+            in_full: Vec::new(),
             is_list: false,
             result: None,
             is_outcome: false,
@@ -282,19 +285,24 @@ fn axis_rows(scene: &Scene<'_>, area: Rect) -> u16 {
     is_off_axis(scene, area).into()
 }
 
-/// Draws the ticks over a line.
-fn draw_axis(scene: &Scene<'_>, line: Rect, buffer: &mut Buffer) {
-    let time_axis = TimeAxis {
-        theme: scene.theme(),
-        window: scene.window(),
-        clock: RunClock::of(scene.session),
-        marks: &[],
-    };
-    time_axis.draw_on_border(line, buffer);
+/// Draws a tick and a label for each round time over a line.
+pub(super) fn draw_axis(scene: &Scene<'_>, line: Rect, buffer: &mut Buffer) {
+    let theme = scene.theme();
+    let window = scene.window();
+    let mut free = 0;
+    for (at, label) in ticks(window, RunClock::of(scene.session), line.width) {
+        let label = format!("{}{label}", theme.glyphs.joints[TICK_JOINT]);
+        if let Some(x) = window.column(at, line.width)
+            && free <= x
+            && x + text::width(&label) <= line.width
+        {
+            free = text::put(buffer, line, (x, 0), &label, theme.styles.chart.axis);
+        }
+    }
 }
 
 /// A time as the axis would label it.
-fn moment(scene: &Scene<'_>, at: SimTime) -> String {
+pub(super) fn moment(scene: &Scene<'_>, at: SimTime) -> String {
     RunClock::of(scene.session).rounded(at)
 }
 
@@ -434,7 +442,12 @@ impl Panel for LanePane<'_> {
 
 /// A label, the mark of an impact and a value, such as `latency  ✓ 7 ms`. Without an impact, there
 /// is nothing to judge.
-fn marked(theme: &Theme, label: &str, impact: Option<Impact>, value: &str) -> Line<'static> {
+pub(super) fn marked(
+    theme: &Theme,
+    label: &str,
+    impact: Option<Impact>,
+    value: &str,
+) -> Line<'static> {
     let unknown = ("?", theme.styles.text.dim);
     let (glyph, style) = impact.map_or(unknown, |it| appearance(theme, it));
     let mark = match impact {

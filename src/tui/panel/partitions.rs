@@ -20,11 +20,10 @@ use ratatui::text::{Line, Span};
 
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
-use crate::insight::observation::metrics::reading::{Spread, of_topic};
+use crate::insight::observation::metrics::reading::Spread;
 use crate::insight::observation::metrics::sampler::traffic::Rates;
 use crate::insight::observation::names;
 use crate::insight::observation::placing::placers;
-use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::{Panel, list};
@@ -35,7 +34,6 @@ use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 use bars::BarTable;
 use columns::Field;
-pub(super) use scale::rate_top;
 
 fn sort_keys<'a>() -> [SortKey<Row<'a>>; 6] {
     [
@@ -128,15 +126,6 @@ impl Panel for Partitions<'_> {
             return;
         }
         self.table.draw(self.theme, area, buffer);
-        if self.listed == 0 {
-            text::put(
-                buffer,
-                area,
-                (0, 1),
-                "no partition",
-                self.theme.styles.text.dim,
-            );
-        }
         let top = 1 + self.table.rows.len().max(1) as u16;
         for (y, line) in (top..area.height).zip(&self.footer) {
             text::put_line_cut(buffer, area, y, line, self.theme.glyphs.ellipsis);
@@ -178,13 +167,6 @@ fn compares_bytes(scene: &Scene<'_>) -> bool {
 /// Whether the record counts of any of these partitions include transaction markers.
 fn has_markers<'a>(scene: &Scene<'_>, mut views: impl Iterator<Item = &'a PartitionView>) -> bool {
     views.any(|view| scene.session.simulation().has_transactions(view.index))
-}
-
-/// A topic's records per second, as the sum of the rates that the pane shows for its partitions.
-pub(super) fn topic_rate(scene: &Scene<'_>, topic: TopicIndex) -> f64 {
-    let partitions = of_topic(scene.session.insight().partitions(), topic).iter();
-    let rates = partitions.filter_map(|view| read::rates(scene, view));
-    rates.map(|rates| rates.records).sum()
 }
 
 /// The lines of a table of all partitions, with its heading and a legend.

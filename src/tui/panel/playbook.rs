@@ -10,6 +10,7 @@ use crate::rehearsal::log::Kind;
 use crate::rehearsal::{AlertState, Rehearsal, Verdict};
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 
 /// With more alerting rules, the inactive ones are only counted.
@@ -73,7 +74,7 @@ fn activity(scene: &Scene<'_>, width: u16, lines: &mut Vec<Line<'static>>) {
         lines.extend(text::marked(mark, &note, styles.text.plain, width));
     }
     let now = scene.now();
-    let time = |at| scene.session.clock().short_time(at);
+    let time = |at| RunClock::of(scene.session).short(at);
     for action in scene.session.command_log().until(now) {
         let (mark, text) = match &action.completion {
             Some((at, _)) if now < *at => (
@@ -111,7 +112,7 @@ fn steps(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<L
             (false, Some(_)) => ((glyphs.failed, styles.tone.bad), styles.text.plain),
             (false, None) => ((glyphs.pending, styles.text.accent), styles.text.plain),
         };
-        let mut text = format!("{} {}", scene.session.clock().short_time(opened), rule.say);
+        let mut text = format!("{} {}", RunClock::of(scene.session).short(opened), rule.say);
         if let (Some(left), false) = (rehearsal.time_left(index), is_done) {
             text = format!("{text} ({:.0} s left)", left.as_seconds());
         }
@@ -168,7 +169,7 @@ fn alerts(scene: &Scene<'_>, rehearsal: &Rehearsal, width: u16, lines: &mut Vec<
             AlertState::Pending { since }
             | AlertState::Firing { since }
             | AlertState::Resolved { since } => {
-                text = format!("{text} since {}", scene.session.clock().short_time(since));
+                text = format!("{text} since {}", RunClock::of(scene.session).short(since));
             }
         }
         if matches!(state, AlertState::Firing { .. }) {
@@ -236,7 +237,7 @@ pub(crate) fn alarm(scene: &Scene<'_>) -> Option<Line<'static>> {
         let more = format!(" and {} more", firing.len() - 1);
         spans.push(Span::styled(more, tone));
     }
-    let since = scene.session.clock().short_time(*since);
+    let since = RunClock::of(scene.session).short(*since);
     let summary = scene.session.alert_text(*alert);
     let parts = [
         format!(", since {since}"),

@@ -105,7 +105,7 @@ pub fn debrief(scene: &Scene<'_>, width: u16) -> Vec<Line<'static>> {
     let styles = scene.theme().styles;
     let mut lines = Vec::new();
 
-    for (role, text) in Page::of(debrief).lines() {
+    for (role, text) in Page::sheet(debrief).lines() {
         let style = match role {
             Role::Title | Role::Heading => styles.text.strong,
             _ => styles.text.plain,

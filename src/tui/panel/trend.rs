@@ -10,14 +10,9 @@ use super::board;
 use super::lanes::metric::{self, Plotted};
 use super::lanes::{self, Space, mean};
 use crate::command::screen::pane::Pane;
-use crate::insight::observation::metrics::series::Series;
-use crate::insight::observation::metrics::subject::Subject;
-use crate::insight::observation::metrics::{
-    BrokerMetric, GroupMetric, Metric, OwnMetric, TopicMetric,
-};
+use crate::insight::observation::metrics::{BrokerMetric, GroupMetric, Metric, OwnMetric};
 use crate::insight::observation::names;
 use crate::tui::scene::Scene;
-use crate::tui::widget::scale::nice_top;
 
 /// A narrower pane has no room for a history.
 const WIDTH_MIN: u16 = 60;
@@ -46,6 +41,9 @@ pub fn draw(scene: &Scene<'_>, pane: Pane, area: Rect, buffer: &mut Buffer) -> u
     if area.height < 2 || area.width < WIDTH_MIN || lanes::is_off_axis(scene, area) {
         return 0;
     }
+    if pane == Pane::Partitions && scene.is_expanded() && !scene.model.is_on_call() {
+        return lanes::draw(scene, area, &super::partitions::lanes::read, buffer);
+    }
     let read =
         |scene: &Scene<'_>, space| metric::lanes(scene, of_pane(scene, pane, space), space, false);
     lanes::draw(scene, area, &read, buffer)
@@ -57,38 +55,22 @@ fn of_pane(scene: &Scene<'_>, pane: Pane, space: Space) -> Vec<Plotted> {
     }
 
     let mut trends = trends(scene, pane);
-    trends.retain(|it| it.series(scene).is_some());
-    // The load is shown for all topics or for none.
-    if pane == Pane::Partitions && trends.len() > space.rows.into() {
-        return Vec::new();
-    }
+    trends.retain(|it| scene.session.insight().series(it.metric).is_some());
     trends.truncate(space.rows.into());
-
-    let mut all = plotted(scene, &trends, space);
-    if pane == Pane::Partitions {
-        let top = super::partitions::rate_top(scene).map(nice_top);
-        for (it, trend) in all.iter_mut().zip(&trends) {
-            it.top = top.unwrap_or(it.top);
-            // The same rate as in the table above.
-            if let Subject::Topic(topic) = trend.metric.subject {
-                it.current = Some(super::partitions::topic_rate(scene, topic));
-            }
-        }
-    }
-    all
+    plotted(scene, &trends, space)
 }
 
 /// The means of each trend. Those of the same metric share a scale, which holds every value so far.
 fn plotted(scene: &Scene<'_>, trends: &[Trend], space: Space) -> Vec<Plotted> {
     let peak = |trend: &Trend| {
-        let thresholds = trend.thresholds(scene).into_iter();
+        let thresholds = scene.thresholds(trend.metric).into_iter();
         thresholds.fold(scene.peak(trend.metric), f64::max)
     };
     let plotted = |trend: &Trend| {
         let definition = trend.metric.definition();
         let peers = trends.iter();
         let peers = peers.filter(|it| it.metric.definition().name == definition.name);
-        let series = trend.series(scene)?;
+        let series = scene.session.insight().series(trend.metric)?;
         let current = series.buckets().next_back().map(|it| it.last);
         Some(Plotted {
             subject: trend.subject.clone(),
@@ -97,7 +79,7 @@ fn plotted(scene: &Scene<'_>, trends: &[Trend], space: Space) -> Vec<Plotted> {
             values: space.columns.values(series, mean),
             top: unit::top(definition.unit, peers.map(peak).fold(0.0, f64::max)),
             format: unit::label(definition.unit),
-            thresholds: trend.thresholds(scene),
+            thresholds: scene.thresholds(trend.metric),
         })
     };
     trends.iter().filter_map(plotted).collect()
@@ -116,13 +98,7 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
     };
     match (pane, scene.producer()) {
         // The summary has the throughput and the unread records.
-        (Pane::Partitions | Pane::Markers | Pane::Ledger, _) if !scene.is_expanded() => {}
-        (Pane::Partitions, _) => {
-            for topic in config.topic_indices() {
-                let metric = Metric::topic(topic, TopicMetric::RecordsInRate);
-                add(names::topic(config, topic), "records/s", metric);
-            }
-        }
+        (Pane::Markers | Pane::Ledger, _) if !scene.is_expanded() => {}
         (Pane::Cluster, _) => {
             for broker in config.broker_indices() {
                 let name = format!("broker {}", names::broker(config, broker));
@@ -154,14 +130,4 @@ fn trends(scene: &Scene<'_>, pane: Pane) -> Vec<Trend> {
         _ => {}
     }
     trends
-}
-
-impl Trend {
-    fn series<'a>(&self, scene: &Scene<'a>) -> Option<&'a Series> {
-        scene.session.insight().series(self.metric)
-    }
-
-    fn thresholds(&self, scene: &Scene<'_>) -> Vec<f64> {
-        scene.thresholds(self.metric)
-    }
 }

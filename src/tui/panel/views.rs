@@ -86,8 +86,10 @@ static VIEWS: &[Entry] = views! {
     Partitions Keys "Key map", "Keys" if always
         => AsPanel(|scene, area| partitions::key_map::read(scene, area));
 
-    Markers Standard Pane::Markers.name(), "Markers" if |it| it.config().is_transactional()
-        => MARKERS;
+    Markers Standard Pane::Markers.name(), "Markers" if has_marker_lanes => MARKERS;
+    Markers Standard Pane::Markers.name(), "Markers"
+        if |it| it.config().is_transactional() && !has_marker_lanes(it)
+        => AsPanel(|scene, area| without_rows(markers::timeline::Timeline::read(scene, area)));
     Markers Standard "Consumers", "Consumers" if |it| it.shows_consumers() => CONSUMERS;
     Markers Log "Partition log", "Replicas" if always
         => AsPanel(|scene, area| partition_log::read(scene, area));
@@ -157,11 +159,10 @@ const PARTITIONS: Reader = LanesIf(has_load_lanes, partitions::lanes::read, |sce
 const TOPICS: Reader = LanesIf(has_load_lanes, partitions::lanes::read, |scene, area| {
     with_rows(partitions::by_topic::read(scene, area))
 });
-/// Scripted transactions have an axis by event, and not by time.
-const MARKERS: Reader = LanesIf(
-    |it| is_compact(it) && it.has_routine_transactions(),
+const MARKERS: Reader = Reader::Detailed(
     markers::timeline::lanes::read,
-    |scene, area| without_rows(markers::timeline::Timeline::read(scene, area)),
+    |scene, area| without_rows(markers::timeline::lanes::details(scene, area)),
+    markers::timeline::lanes::detail_lines,
 );
 const CONSUMERS: Reader = AsPanel(|scene, area| with_rows(consumers::read(scene, area)));
 const EVENTS: Reader = AsPanel(|scene, area| with_rows(events::read(scene, area)));
@@ -185,6 +186,11 @@ fn has_runbook(scene: &Scene<'_>) -> bool {
 /// An expanded pane and plain mode have the full view instead of lanes.
 fn is_compact(scene: &Scene<'_>) -> bool {
     !scene.is_expanded() && !scene.model.is_plain_mode()
+}
+
+/// Scripted transactions have an axis by event, and not by time.
+fn has_marker_lanes(scene: &Scene<'_>) -> bool {
+    scene.has_routine_transactions() && !scene.model.is_plain_mode()
 }
 
 /// Sorting needs a table.
@@ -325,9 +331,13 @@ impl<'a> Scene<'a> {
             && (is_chosen || self.model.panes.focus == Pane::Markers)
     }
 
-    /// The pane that a lesson shows twice, with the state before its change on top. Single lanes
-    /// are paired instead.
+    /// The pane that a fork or a lesson shows twice, once for each run. Single lanes are paired
+    /// instead.
     pub(crate) fn doubled_pane(&self) -> Option<Pane> {
+        let focus = self.model.panes.focus;
+        if self.branch.is_some() && self.is_comparison() && self.is_expanded() {
+            return (!self.shows_lanes(focus)).then_some(focus);
+        }
         self.before()?;
         let lead = *self.model.scenario_rows()?.first()?.first()?;
         let is_whole = lead == Pane::Partitions || !self.shows_lanes(lead);

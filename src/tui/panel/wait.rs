@@ -75,11 +75,9 @@ pub(super) fn lines(scene: &Scene<'_>) -> u16 {
 
 pub(super) fn read(scene: &Scene<'_>, area: Rect) -> TextPane {
     let theme = scene.theme();
-    let view = scene.producer().map(|it| scene.view(it));
-    let absence = fill::absence(view.as_ref());
-    let Some(view) = view.filter(|_| absence.is_none()) else {
-        let absence = theme.dim(absence.unwrap_or_default());
-        return TextPane::page(absence.clone(), vec![absence.into()], 1);
+    let view = match fill::client(scene) {
+        Ok(view) => view,
+        Err(why) => return TextPane::page(theme.dim(why), vec![theme.dim(why).into()], 1),
     };
     let producer = view.index;
 

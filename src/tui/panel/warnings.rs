@@ -6,11 +6,11 @@ use ratatui::text::{Line, Span};
 
 use crate::command::screen::pane::Pane;
 use crate::insight::diagnosis::warning::{History, Standing, Warning};
-use crate::text::number;
 use crate::tui::panel::events;
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::panes::RowKey;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
 use crate::tui::style::theme::Theme;
 
@@ -42,7 +42,7 @@ pub(super) fn read(scene: &Scene<'_>, area: Rect) -> (TextPane, Vec<RowKey>) {
         } else {
             past_lines
         };
-        lines.extend(wrap(theme, &all[index], area.width));
+        lines.extend(wrap(scene, &all[index], area.width));
         keys.resize(lines.len(), RowKey::Warning(index));
         if lines.len() >= needed {
             break;
@@ -79,26 +79,30 @@ pub(super) fn page(
     )
 }
 
-pub(super) fn active_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>> {
+pub(super) fn active_lines(scene: &Scene<'_>, warning: &Warning, width: u16) -> Vec<Line<'static>> {
+    let theme = scene.theme();
+    let clock = RunClock::of(scene.session);
     let history = &warning.history;
     let styles = theme.styles;
     // The text is that of the last check that had enough data, which the panes have moved on from.
     let text = if history.latest().first == warning.last {
-        format!("{} ({})", warning.text, raised(history))
+        format!("{} ({})", warning.text, raised(history, clock))
     } else {
-        let at = number::moment(warning.last);
-        format!("{} (as of {at}; {})", warning.text, raised(history))
+        let at = clock.short(warning.last);
+        format!("{} (as of {at}; {})", warning.text, raised(history, clock))
     };
     let mark = (theme.glyphs.alert, styles.tone.warn);
     text::marked(mark, &text, styles.text.plain, width)
 }
 
-fn past_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>> {
+fn past_lines(scene: &Scene<'_>, warning: &Warning, width: u16) -> Vec<Line<'static>> {
+    let theme = scene.theme();
+    let clock = RunClock::of(scene.session);
     let history = &warning.history;
     let styles = theme.styles;
-    let at = number::moment(warning.last);
+    let at = clock.short(warning.last);
     let text = text::visible(&warning.text);
-    let text = format!("at {at}: {text} ({})", raised(history));
+    let text = format!("at {at}: {text} ({})", raised(history, clock));
     text::wrap(&text, width.saturating_sub(2))
         .into_iter()
         .map(|line| Line::from(Span::styled(format!("  {line}"), styles.text.dim)))
@@ -106,8 +110,8 @@ fn past_lines(theme: &Theme, warning: &Warning, width: u16) -> Vec<Line<'static>
 }
 
 /// When the latest period began. That is not when the cause in the warning's text began.
-fn raised(history: &History) -> String {
-    let first = number::moment(history.latest().first);
+fn raised(history: &History, clock: RunClock) -> String {
+    let first = clock.short(history.latest().first);
     match history.count {
         1 => format!("raised at {first}"),
         times => format!("raised {times} times, last at {first}"),

@@ -6,8 +6,9 @@ use ratatui::text::{Line, Span};
 use crate::experiment::replay::offers::Offer;
 use crate::insight::diagnosis::why::{Chain, Link, moments};
 use crate::sim::time::SimTime;
+use crate::tui::scene::Scene;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
-use crate::tui::style::theme::Theme;
 
 /// The width of an event's number and time, with the gap after them.
 const TIME_CELLS: usize = 12;
@@ -17,12 +18,9 @@ const DIGITS_MAX: usize = 9;
 const ARROW_CELLS: usize = 2;
 
 /// The offers follow the first chain, where a small screen still shows them.
-pub(crate) fn lines(
-    theme: &Theme,
-    chains: &[Chain],
-    offers: &[Offer],
-    width: u16,
-) -> Vec<Line<'static>> {
+pub(crate) fn lines(scene: &Scene<'_>, chains: &[Chain], width: u16) -> Vec<Line<'static>> {
+    let theme = scene.theme();
+    let offers = &scene.model.sheet.offers;
     if chains.is_empty() {
         let text = "Nothing in this pane is blocked, failing or at risk.";
         return vec![Line::from(Span::styled(text, theme.styles.text.plain))];
@@ -34,27 +32,25 @@ pub(crate) fn lines(
             lines.push(Line::default());
         }
         for (position, link) in chain.iter().enumerate() {
-            lines.extend(link_lines(theme, position, link, &times, width));
+            lines.extend(link_lines(scene, position, link, &times, width));
         }
         if index == 0 && !offers.is_empty() {
             lines.push(Line::default());
-            lines.extend(offer_lines(theme, offers, width));
+            lines.extend(offer_lines(scene, offers, width));
         }
     }
     lines
 }
 
 /// The what-if offers with their keys, as many per line as fit.
-fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
+fn offer_lines(scene: &Scene<'_>, offers: &[Offer], width: u16) -> Vec<Line<'static>> {
+    let theme = scene.theme();
+    let clock = RunClock::of(scene.session);
     let mut lines = vec![Line::from(theme.dim("Test it:"))];
     for (key, offer) in ('a'..).zip(offers) {
         let text = match offer {
-            Offer::Without(fault) => {
-                format!(
-                    "replay without `{}` at {:.1} s",
-                    fault.line,
-                    fault.at.as_seconds()
-                )
+            Offer::Without(it) => {
+                format!("replay without `{}` at {}", it.line, clock.tenths(it.at))
             }
             Offer::Try(fix) => format!("try {}", fix.label()),
         };
@@ -81,14 +77,16 @@ fn offer_lines(theme: &Theme, offers: &[Offer], width: u16) -> Vec<Line<'static>
 /// One link of a chain: its digit key, its time, an arrow if it causes the line above, and its
 /// text.
 fn link_lines(
-    theme: &Theme,
+    scene: &Scene<'_>,
     index: usize,
     link: &Link,
     times: &[SimTime],
     width: u16,
 ) -> Vec<Line<'static>> {
+    let theme = scene.theme();
+    let clock = RunClock::of(scene.session);
     let styles = theme.styles;
-    let time = link.at.map(|at| format!("{:.1} s", at.as_seconds()));
+    let time = link.at.map(|at| clock.tenths(at));
     let time = format!("{:>8}  ", time.unwrap_or_default());
     let number = link
         .at

@@ -12,7 +12,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::Widget;
 
-use crate::command::screen::Branch;
 use crate::session::Session;
 use crate::sim::time::SimTime;
 use crate::tui::layout::{self, Slot};
@@ -64,7 +63,7 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
             .map(|slot| slot.outline)
     };
     let summary = scene.summary();
-    let doubled = plan.beside.first().filter(|_| plan.captions.is_none());
+    let doubled = plan.beside.as_ref();
     let others = [
         plan.console,
         summary,
@@ -75,13 +74,8 @@ fn draw_scene(buffer: &mut Buffer, area: Rect, scene: &Scene<'_>) -> Option<Posi
     if plan.console.is_empty() {
         slot::draw_bottom(buffer, &dashboard.slots, cost.flatten(), scene);
     }
-    match (&other, doubled) {
-        (Some(other), Some(doubled)) => slot::draw(buffer, doubled, other),
-        (Some(other), None) => {
-            draw_slots(buffer, &plan.beside, &[], None, other);
-            draw_captions(buffer, &plan, scene, other);
-        }
-        (None, _) => {}
+    if let Some((other, doubled)) = other.as_ref().zip(doubled) {
+        slot::draw(buffer, doubled, other);
     }
     console::draw(buffer, plan.console, scene.model);
     let band = layout::right_of(plan.difference, 1);
@@ -126,35 +120,6 @@ fn draw_slots(
     Grid::new(scene.theme(), &outlines, focused).render(buffer.area, buffer);
     for slot in slots {
         slot::draw(buffer, slot, scene);
-    }
-}
-
-/// Labels each branch of a fork with its name and what distinguishes it from the other.
-fn draw_captions(buffer: &mut Buffer, plan: &Plan, scene: &Scene<'_>, other: &Scene<'_>) {
-    let (Some(areas), Some(focus)) = (plan.captions, scene.model.fork) else {
-        return;
-    };
-    let styles = scene.theme().styles;
-    let (focused, unfocused) = match focus {
-        Branch::A => (areas[0], areas[1]),
-        Branch::B => (areas[1], areas[0]),
-    };
-    for (area, branch, scene, other) in [
-        (focused, focus, scene, other),
-        (unfocused, focus.other(), other, scene),
-    ] {
-        let (mark, style) = if branch == focus {
-            (scene.theme().glyphs.selected, styles.text.subject)
-        } else {
-            (" ", styles.text.plain)
-        };
-        let name = format!(" {mark} {}  ", branch.name());
-        let after = text::put(buffer, area, (0, 0), &name, style);
-        let width = area.width.saturating_sub(after);
-        let caption = branch_caption(scene.session, other.session);
-        let caption = text::visible(&caption).into_owned();
-        let caption = text::fit(&caption, width, scene.theme().glyphs.ellipsis);
-        text::put(buffer, area, (after, 0), &caption, styles.text.dim);
     }
 }
 
@@ -223,20 +188,5 @@ fn draw_too_small(buffer: &mut Buffer, area: Rect, model: &Model) {
     let style = model.theme.styles.text.plain;
     for (row, line) in (0..area.height).zip(text::wrap(&text, area.width)) {
         text::put(buffer, area, (0, row), &line, style);
-    }
-}
-
-/// Describes a branch by its last unique command, its scenario's name or its what-if.
-fn branch_caption(session: &Session, other: &Session) -> String {
-    let name = session.shown_name();
-    let beside = other.shown_name();
-    let mut typed = session.journal().iter();
-    let unique = typed.rfind(|entry| !other.journal().contains(entry));
-    match unique {
-        Some(entry) => format!("{} {}", entry.at, entry.line),
-        None if name != beside => name.to_owned(),
-        None => session
-            .what_if_label(Some(other))
-            .unwrap_or_else(|| "no commands unique to this branch".to_owned()),
     }
 }

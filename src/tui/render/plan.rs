@@ -1,8 +1,8 @@
 //! Computes the areas of one dashboard frame: pane slots, console, captions and, in a forked run,
 //! both branches and the summary of their differences.
 //!
-//! The lanes of two branches are paired. An expanded pane without lanes shows the branches side by
-//! side, if there is room.
+//! The lanes of two branches are paired. An expanded pane without lanes is drawn for both, one
+//! above the other.
 
 mod wants;
 
@@ -17,8 +17,6 @@ use crate::tui::panel::{caption, end_card, lesson, timeline, what_if};
 use crate::tui::scene::Scene;
 use crate::tui::state::model::Model;
 
-/// From this width on, there are two panes side by side.
-const WIDTH_PANES: u16 = 100;
 /// The time axis and the lane of faults, above an expanded pane.
 const AXIS_LINES: u16 = 2;
 /// The lines of a producer's controls, which take the place of the captions.
@@ -29,10 +27,8 @@ const TUNER_LINES: u16 = 2;
 pub struct Plan {
     /// Header, body and footer; its slots are those of the branch in focus.
     pub(crate) dashboard: Dashboard,
-    /// The slots of the other run, where both are shown.
-    pub beside: Vec<Slot>,
-    /// A line above each branch, A's first, where both are shown.
-    pub(crate) captions: Option<[Rect; 2]>,
+    /// The slot of the other run, where a pane is drawn for both.
+    pub beside: Option<Slot>,
     /// The comparison of two branches, or of a what-if with the previous run; otherwise empty.
     pub(crate) difference: Rect,
     /// Captions and the big clock, or the end card; empty where there are none.
@@ -78,9 +74,7 @@ impl Plan {
             panes.any(|it| it == Pane::Events || scene.pane_view(it) == View::Activity),
         );
         scene.set_summary(layout::lanes::summary(dashboard.body, &dashboard.slots));
-        let doubled = scene
-            .doubled_pane()
-            .and_then(|it| halve(&mut dashboard, it));
+        let beside = halve(&mut dashboard, scene);
 
         let mut above_footer = |height: u16| {
             let taken = Rect {
@@ -93,20 +87,13 @@ impl Plan {
         let difference = above_footer(differences);
         let band = above_footer(captions);
         let lesson = above_footer(task);
-        let plan = Self {
+        Self {
             dashboard,
-            beside: Vec::from_iter(doubled),
-            captions: None,
+            beside,
             difference,
             band,
             lesson,
             console,
-        };
-        match model.fork.filter(|_| scene.is_comparison()) {
-            Some(focus) if scene.is_expanded() && !scene.shows_lanes(model.panes.focus) => {
-                plan.with_branches(model, focus)
-            }
-            _ => plan,
         }
     }
 
@@ -116,28 +103,6 @@ impl Plan {
             .slots
             .iter()
             .find(|slot| slot.panes.contains(&model.panes.focus))
-    }
-
-    fn with_branches(mut self, model: &Model, focus: Branch) -> Self {
-        let [body, _] = layout::with_console(self.dashboard.body, self.console.height);
-        let body = layout::below(body, AXIS_LINES + 1);
-        if body.width < WIDTH_PANES {
-            return self;
-        }
-        let left = Rect {
-            width: body.width / 2,
-            ..body
-        };
-        let halves = [left, layout::right_of(body, left.width)];
-        let focused_half = match focus {
-            Branch::A => 0,
-            Branch::B => 1,
-        };
-        let slots = |half| expanded(model, layout::below(half, 1));
-        self.dashboard.slots = slots(halves[focused_half]);
-        self.beside = slots(halves[1 - focused_half]);
-        self.captions = Some(halves.map(|half| Rect { height: 1, ..half }));
-        self
     }
 }
 
@@ -163,18 +128,16 @@ fn band_lines(scene: &Scene<'_>, area: Rect, card: u16, has_free_line: bool) -> 
     lines
 }
 
-/// Leaves a pane the lower half of its slot, and returns the upper half.
-fn halve(dashboard: &mut Dashboard, pane: Pane) -> Option<Slot> {
-    let slot = dashboard
-        .slots
-        .iter_mut()
-        .find(|it| it.panes == pane.alone())?;
-    let upper;
-    [upper, slot.outline] = layout::rows(slot.outline, slot.outline.height.div_ceil(2));
-    Some(Slot {
-        outline: upper,
-        panes: slot.panes,
-    })
+/// Divides the slot of a doubled pane, and returns the half of the other run. The earlier run or
+/// branch A is on top.
+fn halve(dashboard: &mut Dashboard, scene: &Scene<'_>) -> Option<Slot> {
+    let panes = scene.doubled_pane()?.alone();
+    let slot = dashboard.slots.iter_mut().find(|it| it.panes == panes)?;
+    let mut halves = layout::rows(slot.outline, slot.outline.height.div_ceil(2));
+    halves.rotate_left((scene.branch == Some(Branch::A)).into());
+    let outline;
+    [outline, slot.outline] = halves;
+    Some(Slot { outline, panes })
 }
 
 /// The height of the console's outline in a body of this height; 0 hides it.
@@ -191,16 +154,12 @@ fn shown(scene: &Scene<'_>, body: Rect, (wants, usage): (Wants, Usage)) -> Vec<S
     let model = scene.model;
     match scene.rows() {
         _ if body.is_empty() => Vec::new(),
-        _ if scene.is_expanded() => expanded(model, layout::below(body, AXIS_LINES)),
+        _ if scene.is_expanded() => vec![Slot {
+            outline: layout::below(body, AXIS_LINES),
+            panes: model.panes.focus.alone(),
+        }],
         _ if model.is_on_call() => layout::on_call::slots(body, model.settings.preset, usage),
         Some(rows) => overview::own_slots(body, rows, wants, usage),
         None => overview::slots(body, wants, usage),
     }
-}
-
-fn expanded(model: &Model, body: Rect) -> Vec<Slot> {
-    vec![Slot {
-        outline: body,
-        panes: model.panes.focus.alone(),
-    }]
 }

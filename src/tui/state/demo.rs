@@ -2,7 +2,6 @@
 //! changes.
 
 use crate::compact::SortedMap;
-use crate::experiment::effects::MeasuredChange;
 use crate::tui::state::zoom::TimeWindow;
 
 const CAPTION_LINES_MIN: u16 = 2;
@@ -22,8 +21,6 @@ pub(crate) struct Demo {
     pub(crate) needs_markers: bool,
     /// What the header calls the second run.
     pub(crate) second_run: &'static str,
-    /// The change's effects, once both runs have been shown.
-    pub(crate) effects: Vec<MeasuredChange>,
 }
 
 impl Demo {
@@ -35,7 +32,6 @@ impl Demo {
             pairs_partition: false,
             needs_markers,
             second_run: "",
-            effects: Vec::new(),
         }
     }
 

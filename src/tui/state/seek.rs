@@ -123,7 +123,7 @@ pub(crate) fn go(session: &mut Session, to: SimTime, wait: Wait) -> Result<(), T
 pub fn words(session: &Session, at: SimTime) -> String {
     let ahead = session.change_times().into_iter().filter(|it| at < *it);
     let ahead = ahead.count();
-    let at = session.clock().time(at);
+    let at = crate::tui::style::clock::RunClock::of(session).exact(at);
     match ahead {
         0 => format!("at {at}"),
         1 => format!("at {at}; 1 later command will be replayed unless you enter a new one"),

@@ -43,6 +43,18 @@ impl RunClock {
         exact.trim_end_matches('0').trim_end_matches('.').to_owned()
     }
 
+    /// `23.0s`, or `25:00.0`, for a column of times.
+    pub(crate) fn tenths(self, at: SimTime) -> String {
+        match self.day {
+            Clock(Some(_)) => self.day.time(at),
+            _ if self.has_minutes => {
+                let tenths = (at.as_millis() + 50) / 100;
+                format!("{}:{:02}.{}", tenths / 600, tenths / 10 % 60, tenths % 10)
+            }
+            _ => format!("{:.1}s", at.as_seconds()),
+        }
+    }
+
     /// [`Self::short`] to a tenth of a second.
     pub(crate) fn rounded(self, at: SimTime) -> String {
         self.short(SimTime::from_millis(at.as_millis() / 100 * 100))

@@ -20,8 +20,6 @@ pub(crate) struct Glyphs {
     pub(crate) free: &'static str,
     /// A cell of a horizontal bar.
     pub(crate) bar: &'static str,
-    /// The half cell at the end of a horizontal bar.
-    pub(crate) bar_half: &'static str,
     /// Six levels of a vertical bar.
     pub(crate) levels: [&'static str; 6],
     /// The part of a timeline that has passed.
@@ -40,12 +38,6 @@ pub(crate) struct Glyphs {
     pub(crate) fault_line: &'static str,
     /// A horizontal threshold in a chart.
     pub(crate) threshold: &'static str,
-    /// Lower left corner of a chart's axes.
-    pub(crate) axis_corner: &'static str,
-    /// Vertical axis.
-    pub(crate) axis_y: &'static str,
-    /// Vertical axis beside a label.
-    pub(crate) axis_y_tick: &'static str,
     /// Horizontal axis.
     pub(crate) axis_x: &'static str,
     /// A step of the playbook on a time axis.
@@ -101,7 +93,6 @@ pub(crate) const UNICODE: Glyphs = Glyphs {
     retrying: "▞",
     free: "·",
     bar: "━",
-    bar_half: "╸",
     levels: ["▁", "▂", "▃", "▄", "▅", "▆"],
     passed: "━",
     known: "┅",
@@ -111,9 +102,6 @@ pub(crate) const UNICODE: Glyphs = Glyphs {
     action: "●",
     fault_line: "┊",
     threshold: "╌",
-    axis_corner: "└",
-    axis_y: "│",
-    axis_y_tick: "┤",
     axis_x: "─",
     step: "◆",
     held: "✓",
@@ -148,7 +136,6 @@ pub(crate) const ASCII: Glyphs = Glyphs {
     retrying: "%",
     free: ".",
     bar: "=",
-    bar_half: "-",
     levels: ["_", ".", "-", "~", "=", "#"],
     passed: "=",
     known: "~",
@@ -158,9 +145,6 @@ pub(crate) const ASCII: Glyphs = Glyphs {
     action: "*",
     fault_line: ":",
     threshold: "-",
-    axis_corner: "+",
-    axis_y: "|",
-    axis_y_tick: "+",
     axis_x: "-",
     step: "*",
     held: "+",

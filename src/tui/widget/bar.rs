@@ -1,59 +1,24 @@
-//! Horizontal bar widgets of the terminal UI: a stacked bar, and a gauge with half-cell resolution.
+//! A horizontal bar that is divided into parts.
 
-use ratatui::buffer::Buffer;
-use ratatui::layout::Rect;
 use ratatui::style::Style;
-use ratatui::widgets::Widget;
-
-use crate::tui::style::theme::Theme;
+use ratatui::text::{Line, Span};
 
 /// One part of a stacked bar.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Part {
     /// The part's size, in the unit of the bar's `total`.
-    pub value: u64,
+    pub(crate) value: u64,
     /// The glyph that tells it apart.
     pub(crate) glyph: &'static str,
-    /// Its style.
-    pub style: Style,
+    pub(crate) style: Style,
 }
 
-/// A bar divided into parts in proportion to `total`.
-#[derive(Debug)]
-pub(crate) struct StackedBar<'a> {
-    /// The parts from left to right.
-    pub parts: &'a [Part],
-    /// The value that the full width represents.
-    pub(crate) total: u64,
-    /// The glyph and style of the width that no part covers.
-    pub rest: Part,
-}
-
-impl Widget for &StackedBar<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
-        let area = area.intersection(buffer.area);
-        if area.is_empty() {
-            return;
-        }
-        let mut x = area.x;
-        for (part, cells) in self
-            .parts
-            .iter()
-            .zip(shares(self.parts, self.total, area.width))
-        {
-            for _ in 0..cells {
-                paint(buffer, (x, area.y), part);
-                x += 1;
-            }
-        }
-        for x in x..area.right() {
-            paint(buffer, (x, area.y), &self.rest);
-        }
-    }
-}
-
-fn paint(buffer: &mut Buffer, at: (u16, u16), part: &Part) {
-    buffer[at].set_symbol(part.glyph).set_style(part.style);
+/// A bar of `width` cells, which `total` would fill. What no part covers looks like `rest`.
+pub(crate) fn stacked(parts: &[Part], total: u64, rest: Part, width: u16) -> Line<'static> {
+    let mut cells = shares(parts, total, width);
+    cells.push(width - cells.iter().sum::<u16>());
+    let span = |(it, cells): (&Part, u16)| Span::styled(it.glyph.repeat(cells.into()), it.style);
+    parts.iter().chain([&rest]).zip(cells).map(span).collect()
 }
 
 /// The cells of each part. Cumulative ends are rounded, so a tiny part may get none.
@@ -73,37 +38,6 @@ fn shares(parts: &[Part], total: u64, width: u16) -> Vec<u16> {
             end - start
         })
         .collect()
-}
-
-/// A thin bar that fills by halves of a cell.
-#[derive(Debug)]
-pub(crate) struct Gauge<'a> {
-    /// The colours and glyphs to draw with.
-    pub theme: &'a Theme,
-    /// How full, from 0 to 1.
-    pub share: f64,
-    /// Style of the filled part.
-    pub style: Style,
-}
-
-impl Widget for &Gauge<'_> {
-    fn render(self, area: Rect, buffer: &mut Buffer) {
-        let area = area.intersection(buffer.area);
-        if area.is_empty() {
-            return;
-        }
-        let halves = (self.share.clamp(0.0, 1.0) * f64::from(area.width) * 2.0).round() as u16;
-        for x in 0..halves.div_ceil(2).min(area.width) {
-            let glyph = if halves - x * 2 == 1 {
-                self.theme.glyphs.bar_half
-            } else {
-                self.theme.glyphs.bar
-            };
-            buffer[(area.x + x, area.y)]
-                .set_symbol(glyph)
-                .set_style(self.style);
-        }
-    }
 }
 
 #[cfg(test)]

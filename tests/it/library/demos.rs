@@ -312,7 +312,7 @@ fn an_automatic_recording_holds_each_caption_for_three_seconds() {
 }
 
 #[test]
-fn an_automatic_recording_takes_30_to_90_seconds() {
+fn an_automatic_recording_of_any_part_takes_under_50_seconds() {
     let folder = Folder::new();
     for (options, end) in [
         ("demo.toml --to 100ms", "0.100s"),
@@ -323,7 +323,7 @@ fn an_automatic_recording_takes_30_to_90_seconds() {
         ("silent.toml", "20.050s"),
     ] {
         let (length, screen) = folder.frames(&format!("{options} --auto")).pop().unwrap();
-        assert!((30.0..=90.0).contains(&length), "{options}: {length}");
+        assert!(length < 50.0, "{options}: {length}");
         assert!(screen.contains(end), "{screen}");
     }
 }

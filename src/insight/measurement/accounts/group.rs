@@ -29,6 +29,8 @@ pub(crate) struct GroupAccount {
     pub(crate) peak_at: SimTime,
     /// Records that are written but not processed. Unlike lag, it does not depend on commits.
     pub(crate) backlog: Curve,
+    /// The largest of them, and when it was last reached.
+    pub(crate) peak_backlog: (f32, SimTime),
     /// When its start-up ended: simulated members had all positions, or time to get them.
     pub(crate) joined_at: Option<SimTime>,
     /// Measured after start-up, if its members are simulated.
@@ -151,6 +153,9 @@ impl GroupAccount {
             self.read_waits(view, members, simulation);
         }
         self.backlog.push(backlog as f32, written);
+        if self.peak_backlog.0 <= backlog as f32 {
+            self.peak_backlog = (backlog as f32, now);
+        }
         if now.as_millis().is_multiple_of(1_000) {
             self.follow_trouble(simulation);
         }

@@ -2,10 +2,10 @@
 
 use super::registry::Scope;
 use super::subject::{Statistics, Subject};
-use super::{BrokerMetric, GroupMetric, Metric, OwnMetric, PartitionMetric, TopicMetric};
+use super::{BrokerMetric, GroupMetric, Metric, OwnMetric, PartitionMetric};
 use crate::kafka::metric_name::ProducerMetric;
 use crate::kafka::rdkafka_metric::RdkafkaMetric;
-use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicIndex, TopicPartition};
+use crate::sim::ids::{BrokerIndex, GroupIndex, ProducerIndex, TopicPartition};
 
 impl Metric {
     /// A metric of a producer's Java client.
@@ -28,10 +28,6 @@ impl Metric {
         Scope::Broker.metric(Subject::Broker(broker), metric as usize)
     }
 
-    pub(crate) const fn topic(topic: TopicIndex, metric: TopicMetric) -> Self {
-        Scope::Topic.metric(Subject::Topic(topic), metric as usize)
-    }
-
     /// A metric of a partition.
     pub const fn partition(partition: TopicPartition, metric: PartitionMetric) -> Self {
         Scope::Partition.metric(Subject::Partition(partition), metric as usize)
@@ -45,6 +41,7 @@ impl Metric {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sim::ids::TopicIndex;
 
     #[test]
     fn a_variant_selects_its_own_entry_in_each_scope() {
@@ -64,10 +61,6 @@ mod tests {
             (
                 Metric::broker(BrokerIndex(0), BrokerMetric::AppendRate),
                 "kdrill-append-rate",
-            ),
-            (
-                Metric::topic(topic, TopicMetric::RecordsInRate),
-                "kdrill-records-in-rate",
             ),
             (
                 Metric::partition(partition, PartitionMetric::QueuedBytes),

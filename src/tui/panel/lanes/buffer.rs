@@ -88,7 +88,7 @@ pub(in crate::tui::panel) fn fill(scene: &Scene<'_>, space: Space) -> Lanes {
     }
     let mut keys = Vec::new();
     // An expanded pane has the flow below its lane.
-    if fill::absence(Some(view)).is_none() && !scene.is_expanded() {
+    if fill::absence(view).is_none() && !scene.is_expanded() {
         let rows = space.rows.saturating_sub(text.len() as u16);
         let rows = queues::rows(scene, &pipeline, Space { rows, ..space });
         keys.extend(rows.iter().filter_map(|(key, _)| *key));
@@ -131,7 +131,7 @@ pub(crate) fn limit(view: &ProducerView) -> String {
 
 /// ` 62% ▆▆▆▆▆▆····· of 8 MiB`.
 fn gauge_line(theme: &Theme, view: &ProducerView, impact: Impact, cells: u16) -> Line<'static> {
-    if let Some(absence) = fill::absence(Some(view)) {
+    if let Some(absence) = fill::absence(view) {
         return theme.dim(absence).into();
     }
     let (share, _) = view.fill();

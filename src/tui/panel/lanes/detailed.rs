@@ -35,7 +35,10 @@ impl Panel for Detailed<'_> {
     }
 
     fn extent(&self, _area: Rect) -> Extent {
-        self.details.extent(self.areas[1])
+        match self.details.extent(self.areas[1]) {
+            extent if extent.lines == 0 => self.lanes.extent(self.areas[0]),
+            extent => extent,
+        }
     }
 
     fn listing(&self) -> Listing {

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 
-use super::{Lane, Plot, Read, Space, push_right, share_rows, summary};
+use super::{Lane, Plot, Read, Space, equalize, push_right, share_rows, summary};
 use crate::command::screen::Branch;
 use crate::command::screen::pane::Pane;
 use crate::compact::{Sort, SortedMap};
@@ -70,6 +70,12 @@ pub(super) fn arrange(scene: &Scene<'_>, lanes: &mut Vec<Lane>, read: &Read<'_>,
         pair.other.key = None;
         let is_below = scene.branch == Some(Branch::A) || other.is_none();
         lanes.insert(pair.index + usize::from(is_below), pair.other);
+    }
+    // A demo has the same pairs throughout, so equal lanes need keep no rows for later ones.
+    let is_equal = |it: &Lane| it.weight == 0 && matches!(it.plot, Plot::Bars(_));
+    if scene.demo().is_some() && lanes.first().is_some_and(is_equal) {
+        let height = space.rows / lanes.len() as u16;
+        equalize(lanes, height.max(1));
     }
     share_rows(lanes, space.rows);
 
@@ -136,16 +142,22 @@ fn worth(scene: &Scene<'_>, pair: &Pair) -> usize {
     }
 }
 
-/// For the label of each lane, the number of columns in which it differs from the other run's.
-pub(crate) fn differences(scene: &Scene<'_>) -> SortedMap<String, usize> {
+/// For the label of each lane, the number of columns in which it differs from the other run's. The
+/// lane of harmed records is among them only if their numbers differ.
+pub(crate) fn differences(scene: &Scene<'_>, differs_in_harm: bool) -> SortedMap<String, usize> {
     let space = Space::of(scene, COMPARED_AREA);
     let mut differences = SortedMap::new();
     let mut compare = |read: &Read<'_>| {
         let mut lanes = read(scene, space).all;
         let pairs = scene.other().map(|it| pairs(&it, &mut lanes, read, space));
         for pair in pairs.into_iter().flatten() {
-            if pair.other.is_outcome || DIFFERING_MIN <= pair.worth {
-                differences.insert(pair.other.label, pair.worth);
+            let differs = if pair.other.is_outcome {
+                differs_in_harm
+            } else {
+                DIFFERING_MIN <= pair.worth
+            };
+            if differs {
+                differences.insert(pair.other.label, pair.worth.max(1));
             }
         }
     };

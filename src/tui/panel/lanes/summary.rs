@@ -129,7 +129,16 @@ impl Row {
         } else {
             fitting(Some(self.worst), &self.notes, cells)
         };
+        let on_border = |label: &str, text: &String| {
+            let mut line = marked(theme, "", self.impact, text);
+            line.spans[0] = theme.plain(label);
+            line.push_span(" ");
+            line
+        };
+        let counts = self.summaries.iter().filter(|_| self.is_outcome);
+        let whole = counts.clone().take(1).map(|it| on_border(" harmed ", it));
         Lane {
+            in_full: whole.chain(counts.map(|it| on_border(" ", it))).collect(),
             brief,
             result,
             weight: self.weight,
@@ -234,24 +243,13 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) -> Opt
     let pane = LanePane::read(scene, area, &read, false);
     pane.draw(area, buffer);
 
-    let mut lanes = pane.content.all.iter();
-    lanes.find(|it| it.is_outcome && it.is_abridged)?;
-    let harms = harms::Harms::read(scene, scene.history()?);
-    let line = |label: &str, text: &String| {
-        let mut line = marked(theme, "", Some(harms.impact), text);
-        line.spans[0] = theme.plain(label);
-        line.push_span(" ");
-        line
-    };
-    let forms = rows::lists(&harms.clauses());
-    let whole = line(" harmed ", forms.first()?);
-    if whole.width() <= split(area)[0].width.into() {
+    let mut lanes = pane.content.all.into_iter();
+    let forms = lanes.find(|it| it.is_outcome && it.is_abridged)?.in_full;
+    if forms.first()?.width() <= split(area)[0].width.into() {
         return None;
     }
-    let mut lines = [whole]
-        .into_iter()
-        .chain(forms.iter().map(|it| line(" ", it)));
-    lines.find(|it| it.width() + 2 <= outline.width.into())
+    let mut forms = forms.into_iter();
+    forms.find(|it| it.width() + 2 <= outline.width.into())
 }
 
 /// The values of the summary that have no lane, each with its column on a border. As many as fit

@@ -8,13 +8,12 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Span;
-use ratatui::widgets::Widget;
 
 use super::Ledger;
 use crate::compact::Sort;
 use crate::tui::layout::{LEDGER_LINES, below, right_of};
 use crate::tui::style::text;
-use crate::tui::widget::bar::{Part, StackedBar};
+use crate::tui::widget::bar::{Part, stacked};
 
 /// Cells between two columns.
 const GAP: u16 = 3;
@@ -189,12 +188,12 @@ impl Ledger<'_> {
             glyph: self.theme.glyphs.ahead,
             style: styles.text.dim,
         };
-        StackedBar {
-            parts: &parts,
-            total: sum(&parts),
-            rest,
-        }
-        .render(area, buffer);
+        text::put_line(
+            buffer,
+            area,
+            0,
+            &stacked(&parts, sum(&parts), rest, area.width),
+        );
     }
 
     fn draw_counts(&self, counts: &[Count], columns: &[u16], area: Rect, buffer: &mut Buffer) {

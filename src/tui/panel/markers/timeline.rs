@@ -1,5 +1,5 @@
-//! The default view of the dashboard's transaction markers pane: transactions on a time axis, with
-//! a lane for each producer, coordinator and partition.
+//! The transaction markers pane for scripts: their calls on an axis by event, with a row for each
+//! producer, coordinator and partition. The transactions of loads have `lanes` instead.
 //!
 //! ```text
 //! a            init begin ●╌╌ paused ╌╌╌ABORT FENCED╌╌╌╌╌╌╌error··  fenced by b, epoch 0
@@ -40,7 +40,7 @@ use crate::tui::widget::legend;
 use crate::tui::widget::time_axis::{Mark, MarkKind};
 use row::{Row, Subject};
 use scale::Scale;
-use strip::{Bins, Strip};
+use strip::Bins;
 use symbol::Symbol;
 
 const NAME_CELLS_MAX: u16 = 24;
@@ -49,19 +49,37 @@ const LEGEND_CELLS: u16 = 100;
 /// With this many rows to spare, the log view is shown as well.
 const OFFSETS_ROWS_MIN: u16 = 10;
 
-/// Up to this many partitions ask for a row with their LSO lag.
-const LAG_ROWS_WANTED: usize = 3;
 /// The lines of the axis, the legend and the note on what blocks consumers.
-const MARGIN_LINES: usize = 4;
+pub(crate) const MARGIN_LINES: usize = 4;
 
-/// The lines for the lanes of producers and their ids, and of this many partitions.
-pub(crate) const fn lines(client_lanes: usize, partitions: usize) -> usize {
-    let lag_rows = if partitions <= LAG_ROWS_WANTED {
-        partitions
-    } else {
-        0
-    };
-    client_lanes + partitions + lag_rows + MARGIN_LINES
+/// What blocks readers, how each id finds its coordinator, and whether lanes are left out.
+fn notes(scene: &Scene<'_>, ids: &[TransactionView], width: u16) -> Vec<Line<'static>> {
+    let theme = scene.theme();
+    let blocked = Symbol::Stalled.appearance(theme);
+    let mark = (blocked.glyph, blocked.style);
+    let marked = |note: String| text::marked(mark, &note, theme.styles.text.plain, width);
+    let mut lines = blocker::note(scene).map_or_else(Vec::new, marked);
+    lines.extend(coordinator::notes(scene, ids, width));
+    if scene.session.insight().transaction_history().is_full() {
+        lines.push(
+            theme
+                .dim(format!("limited to {LANES_MAX} lanes of each kind"))
+                .into(),
+        );
+    }
+    lines
+}
+
+/// The latest exception and the log view, as far as they fit into an area of this size.
+fn details(scene: &Scene<'_>, Rect { width, height, .. }: Rect) -> Vec<Line<'static>> {
+    let mut lines = events::latest_exception(scene, None, width, height);
+    let spare = height - lines.len() as u16;
+    if spare >= OFFSETS_ROWS_MIN {
+        let heading = Line::styled("By offset", scene.theme().styles.text.heading);
+        lines.extend([Line::default(), heading]);
+        lines.extend(LogPane::read(scene, Rect::new(0, 0, width, spare - 2)).lines);
+    }
+    lines
 }
 
 #[derive(Debug)]
@@ -85,8 +103,6 @@ impl<'a> Timeline<'a> {
         let groups = row::groups(scene);
         let transactions = super::transactions(scene);
         let lanes = groups.iter().map(Vec::len).sum::<usize>() as u16;
-        let partitions = groups[2].len() as u16;
-        let is_full = scene.session.insight().transaction_history().is_full();
         // Rows are handed out in order of importance.
         let mut spare = area.height;
         let mut take = |wanted: u16| {
@@ -99,40 +115,11 @@ impl<'a> Timeline<'a> {
         let mut legend_height = take(1);
         page += take(lanes.min(6) - page);
         legend_height += take((LEGEND_CELLS / area.width.max(1)).min(3));
-        let mut footer = blocker::note(scene).map_or_else(Vec::new, |note| {
-            let theme = scene.theme();
-            let blocked = Symbol::Stalled.appearance(theme);
-            let mark = (blocked.glyph, blocked.style);
-            text::marked(mark, &note, theme.styles.text.plain, area.width)
-        });
-        if area.height < page + axis_height + legend_height + footer.len() as u16 {
-            footer.clear();
-        }
-        take(footer.len() as u16);
-        let mut routes = coordinator::notes(scene, &transactions, area.width);
-        routes.truncate(take(routes.len() as u16).into());
-        footer.extend(routes);
-        if take(is_full.into()) > 0 {
-            let note = format!("limited to {LANES_MAX} lanes of each kind");
-            footer.push(Line::styled(note, scene.theme().styles.text.dim));
-        }
+        let mut footer = notes(scene, &transactions, area.width);
+        footer.truncate(take(footer.len() as u16).into());
         page += take(lanes - page);
         axis_height += take(1);
-        let has_lag_rows = take(partitions) == partitions;
-        let mut rows = Vec::new();
-        for row in row::arrange(scene, groups, page.into()) {
-            let subject = row.subject;
-            let lane = row.lane;
-            rows.push(row);
-            if has_lag_rows && let Subject::Partition(_) = subject {
-                rows.push(Row {
-                    subject: Subject::Lag,
-                    name: "  LSO lag".to_owned(),
-                    lane,
-                });
-                page += 1;
-            }
-        }
+        let rows = row::arrange(scene, groups, page.into());
         Self {
             scene,
             transactions,
@@ -146,38 +133,9 @@ impl<'a> Timeline<'a> {
         }
     }
 
-    /// The latest exception and the log view, as far as they fit. Only drawing needs them.
+    /// Only drawing needs them.
     fn details(&self) -> &[Line<'static>] {
-        self.details.get_or_init(|| {
-            let scene = self.scene;
-            let Rect { width, height, .. } = self.spare;
-            let mut lines = events::latest_exception(scene, None, width, height);
-            let spare = height - lines.len() as u16;
-            if spare >= OFFSETS_ROWS_MIN {
-                let heading = Line::styled("By offset", scene.theme().styles.text.heading);
-                lines.extend([Line::default(), heading]);
-                lines.extend(LogPane::read(scene, Rect::new(0, 0, width, spare - 2)).lines);
-            }
-            lines
-        })
-    }
-
-    fn lag_line(&self, row: &Row<'_>, bins: Bins, scale: &Scale) -> Line<'static> {
-        let Some(lag) = &row.lane.lag else {
-            return Line::default();
-        };
-        let theme = self.scene.theme();
-        let levels = theme.glyphs.levels;
-        let peak = lag.total().max;
-        let buckets = lag.columns(bins.window.from, bins.window.to, bins.count.into());
-        let level = |offsets: f64| (offsets / peak * levels.len() as f64).ceil() as usize;
-        let cells = strip::spread(&scale.columns, |bin| {
-            let bucket = buckets.get(bin).filter(|bucket| !bucket.is_empty());
-            bucket.map_or((0, 0), |bucket| (level(bucket.max), level(bucket.last)))
-        });
-        let bar = |level: usize| level.checked_sub(1).map_or(" ", |level| levels[level]);
-        let bars: String = cells.into_iter().map(bar).collect();
-        Line::styled(bars, theme.styles.buffer.ready)
+        self.details.get_or_init(|| details(self.scene, self.spare))
     }
 
     /// Draws the axis, a legend of the glyphs on screen, and the footer. The legend may take the
@@ -228,7 +186,7 @@ impl<'a> Timeline<'a> {
             ..area
         });
         if !plot.is_empty() {
-            scale.draw(theme, &marks, plot, buffer);
+            scale.draw(scene, &marks, plot, buffer);
         }
         if !scale.is_linear() {
             let at = (0, axis_height.saturating_sub(1));
@@ -240,22 +198,6 @@ impl<'a> Timeline<'a> {
         for (y, line) in (end..area.height).zip(self.footer.iter().chain(self.details())) {
             text::put_line_cut(buffer, area, y, line, theme.glyphs.ellipsis);
         }
-    }
-
-    fn strip(&self, row: &Row<'_>, bins: Bins) -> Strip {
-        if let Subject::Lag = row.subject {
-            return Strip::default();
-        }
-        let timeouts = row.timeouts(self.scene, &self.transactions);
-        Strip::read(row.lane, bins, &timeouts, self.scene.is_secret())
-    }
-
-    /// A script's calls are spelled out. The transactions of a load or a real client are routine.
-    fn scale(&self, strips: &[Strip], bins: Bins) -> Scale {
-        if self.scene.has_routine_transactions() {
-            return Scale::linear(bins);
-        }
-        Scale::fitting(strips, bins)
     }
 
     /// The columns of names, lanes and status.
@@ -344,20 +286,16 @@ impl Panel for Timeline<'_> {
         let first = scene.model.panes[Pane::Markers].scroll.min(hidden);
         let mut symbols = SortedSet::new();
         let visible = self.rows[first.into()..].iter().take(self.page.into());
-        let strips: Vec<_> = visible.clone().map(|row| self.strip(row, bins)).collect();
-        let scale = self.scale(&strips, bins);
+        let strip = |row: &Row<'_>| row.strip(scene, &self.transactions, bins);
+        let strips: Vec<_> = visible.clone().map(strip).collect();
+        let scale = Scale::fitting(&strips, bins);
         for (y, (row, strip)) in (0..).zip(visible.zip(&strips)) {
             let style = match row.subject {
                 Subject::Producer(_) => styles.strong,
                 Subject::Coordinator(_) => styles.accent,
                 Subject::Partition(_) => styles.plain,
-                Subject::Lag => styles.dim,
             };
-            let line = if let Subject::Lag = row.subject {
-                self.lag_line(row, bins, &scale)
-            } else {
-                strip.line((&scale.columns, scale.detail), theme, &mut symbols)
-            };
+            let line = strip.line((&scale.columns, scale.detail), theme, &mut symbols);
             text::put(
                 buffer,
                 names,

@@ -295,7 +295,10 @@ fn counted(log: &Log<'_>, kind: SiteKind, (records, places): (u64, usize)) -> Ve
             };
             (short, "the producer saw no success".to_owned())
         }
-        SiteKind::Deduplicated => ("deduplicated", "the broker recognized the retry".to_owned()),
+        SiteKind::Deduplicated => (
+            number::plural(records, "retry deduplicated", "retries deduplicated"),
+            "the broker recognized the retry".to_owned(),
+        ),
     };
     let extent = if places > 1 { " from here on" } else { "" };
     let short = format!("{} {short}{extent}", count(records));

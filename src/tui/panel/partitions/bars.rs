@@ -173,6 +173,15 @@ impl BarTable {
     pub(super) fn draw(&self, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         let cells: Vec<_> = self.rows.iter().map(|row| row.cells.clone()).collect();
         Table::new(theme, &self.columns, &cells).render(area, buffer);
+        if cells.is_empty() {
+            text::put(
+                buffer,
+                area,
+                (0, 1),
+                "no matching rows",
+                theme.styles.text.dim,
+            );
+        }
         if !self.has_bars(area.width) {
             return;
         }

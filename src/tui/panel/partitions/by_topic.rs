@@ -323,14 +323,5 @@ impl Panel for Topics<'_> {
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         self.table.draw(self.theme, area, buffer);
-        if self.listed == 0 {
-            text::put(
-                buffer,
-                area,
-                (0, 1),
-                "no matching rows",
-                self.theme.styles.text.dim,
-            );
-        }
     }
 }

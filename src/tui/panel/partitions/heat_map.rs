@@ -13,6 +13,8 @@ use crate::insight::observation::names;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::view::PartitionView;
 use crate::text::number;
+use crate::tui::layout::right_of;
+use crate::tui::panel::lanes::draw_axis;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
@@ -25,8 +27,6 @@ use crate::tui::style::theme::Charset;
 const PANE: Pane = Pane::Partitions;
 /// Lines of the time axis and the legend.
 const MARGIN_LINES: u16 = 2;
-/// The minimum distance between time labels, in cells.
-const TICK_CELLS: u16 = 10;
 const SHADES: usize = 4;
 const SORT_KEYS: [SortKey<PartitionView>; 2] = [
     ("records", |view| view.records_in as f64),
@@ -133,21 +133,12 @@ impl Panel for HeatMap<'_> {
 
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
-        let window = self.scene.window();
         let names = || self.visible.iter().map(|(_, name)| name.as_str());
         let name_cells = text::widest(names()).min(area.width / 3);
         let shortener = Shortener::of(names(), name_cells, theme.glyphs.ellipsis);
         let left = name_cells + 1;
         let width = area.width.saturating_sub(left);
-        for tick in window.ticks((width / TICK_CELLS).max(1)) {
-            let label = number::moment(tick);
-            if let Some(x) = window
-                .column(tick, width)
-                .filter(|x| x + text::width(&label) <= width)
-            {
-                text::put(buffer, area, (left + x, 0), &label, theme.styles.chart.axis);
-            }
-        }
+        draw_axis(self.scene, right_of(area, left), buffer);
         let cells = self.cells(width);
         let peak = cells
             .iter()

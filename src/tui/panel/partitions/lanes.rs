@@ -15,7 +15,7 @@ use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
 use crate::compact::{Sort, SortedMap};
 use crate::insight::measurement::accounts::Health;
-use crate::insight::measurement::history::{HotPeak, is_available};
+use crate::insight::measurement::history::{PartitionHistory, is_available};
 use crate::insight::measurement::impact::{Impact, Periods};
 use crate::insight::measurement::skew::load::TopicLoad;
 use crate::insight::observation::load_scale::Peak;
@@ -23,11 +23,11 @@ use crate::insight::observation::metrics::reading::of_topic;
 use crate::insight::observation::metrics::sampler::traffic::Interval;
 use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
-use crate::sim::ids::{GroupIndex, TopicIndex};
+use crate::sim::ids::{GroupIndex, PartitionIndex, TopicIndex};
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::lanes::{
-    Lane, Lanes, Plot, Space, equal_height, equalize, mean, share_scale,
+    Lane, Lanes, Plot, Space, equal_height, equalize, mean, moment, share_scale,
 };
 use crate::tui::panel::list;
 use crate::tui::scene::Scene;
@@ -299,32 +299,30 @@ impl<'a> Reader<'a> {
             .filter_map(|it| *self.delays.get(it.index.index())?)
     }
 
+    /// The entries that these partitions have in one part of the history.
+    fn entries<'v, T>(
+        &self,
+        unit: Unit<'v>,
+        part: fn(&PartitionHistory) -> &SortedMap<PartitionIndex, T>,
+    ) -> impl Iterator<Item = &'a T> + use<'a, 'v, T>
+    where
+        T: 'a,
+    {
+        let all = self.scene.history().map(|it| part(&it.partitions));
+        let all = all.filter(|it| !it.is_empty()).into_iter();
+        all.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
+    }
+
     /// When their records were harmed, which a blind rehearsal hides.
     fn harms<'v>(&self, unit: Unit<'v>) -> impl Iterator<Item = &'a Periods> + use<'a, 'v> {
-        let harms = self.scene.history().map(|it| &it.partitions.harms);
-        let harms = harms
-            .filter(|it| !it.is_empty() && !self.scene.is_secret())
-            .into_iter();
-        harms.flat_map(move |all| unit.iter().filter_map(|it| Some(&all.get(&it.index)?.1)))
+        let unit = if self.scene.is_secret() { &[] } else { unit };
+        self.entries(unit, |it| &it.harms).map(|it| &it.1)
     }
 
     fn periods(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a Periods> {
         self.delays(unit)
             .chain(self.harms(unit))
-            .chain(self.unread(unit).map(|it| &it.1))
-    }
-
-    /// When a group did not read them.
-    fn unread(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a (GroupIndex, Periods)> {
-        let unread = self.scene.history().map(|it| &it.partitions.unread);
-        let unread = unread.filter(|it| !it.is_empty()).into_iter();
-        unread.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
-    }
-
-    fn hot(&self, unit: Unit<'_>) -> impl Iterator<Item = &'a (HotPeak, Periods)> {
-        let hot = self.scene.history().map(|it| &it.partitions.hot);
-        let hot = hot.filter(|it| !it.is_empty()).into_iter();
-        hot.flat_map(move |all| unit.iter().filter_map(|it| all.get(&it.index)))
+            .chain(self.entries(unit, |it| &it.unread).map(|it| &it.1))
     }
 
     fn will_change(&self, unit: Unit<'_>) -> bool {
@@ -358,7 +356,7 @@ impl<'a> Reader<'a> {
             differences.and_then(|it| it.get(&self.name(unit)).copied()),
             self.has_lost_records(unit),
             worst,
-            self.hot(unit).next().is_some(),
+            self.entries(unit, |it| &it.hot).next().is_some(),
             self.will_change(unit),
             is_in_focus,
         )
@@ -414,11 +412,14 @@ impl<'a> Reader<'a> {
             bars.clear_catch_up();
         }
 
-        let hot = units.iter().flat_map(|it| self.hot(it));
+        let hot = units.iter().flat_map(|it| self.entries(it, |it| &it.hot));
         let hot = columns.impacts(hot.flat_map(|it| it.1.all())).into_iter();
         bars.is_hot = hot.map(|it| it != Impact::None).collect();
 
-        let unread = units.iter().flat_map(|it| self.unread(it)).map(|it| &it.1);
+        let unread = units
+            .iter()
+            .flat_map(|it| self.entries(it, |it| &it.unread))
+            .map(|it| &it.1);
         let harms = units.iter().flat_map(|it| self.harms(it)).chain(unread);
         let harms = columns.impacts(harms.flat_map(Periods::all));
         for (impact, harm) in bars.impacts.iter_mut().zip(harms) {
@@ -484,13 +485,33 @@ impl<'a> Reader<'a> {
 
         Lane {
             key: Some(self.key(unit)),
+            result: self.space.is_paired.then(|| self.result(unit, &name)),
             ..Lane::new(name, vec![line], self.bars(&[unit], [&[unit], &[]]))
         }
     }
 
+    /// What stands for the whole run beside another.
+    fn result(&self, unit: Unit<'_>, name: &str) -> Line<'static> {
+        let theme = self.scene.theme();
+        let periods = self.periods(unit).flat_map(Periods::all);
+        let hot = self.entries(unit, |it| &it.hot).map(|it| it.0.factor);
+        let result = match (hot.reduce(f64::max), periods.map(|it| it.to).max()) {
+            (Some(peak), _) => {
+                let text = format!("peak {peak:.1}{}", theme.glyphs.times);
+                Span::styled(text, theme.styles.chart.hot)
+            }
+            (None, Some(to)) => theme.plain(format!("hit until {}", moment(self.scene, to))),
+            (None, None) => theme.dim("normal"),
+        };
+        Line::from(vec![theme.plain(format!("{name} ")), result])
+    }
+
     /// The group that is not reading a single partition now.
     fn absent_reader(&self, unit: Unit<'_>) -> Option<GroupIndex> {
-        let (group, periods) = self.unread(unit).next().filter(|_| !self.by_topic)?;
+        let (group, periods) = self
+            .entries(unit, |it| &it.unread)
+            .next()
+            .filter(|_| !self.by_topic)?;
         (self.scene.history()?.current(periods) != Impact::None).then_some(*group)
     }
 

@@ -9,7 +9,7 @@ use super::notes::{Note, Tone};
 use super::segments::Segments;
 use super::severity::{self, Lags};
 use super::table::{self, Visible};
-use super::{BarTable, Partitions, Row, scale, sort_keys, topic_rate};
+use super::{BarTable, Partitions, Row, scale, sort_keys};
 use crate::command::screen::pane::Pane;
 use crate::compact::{Sort, SortedSet};
 use crate::insight::measurement::skew::load::TopicLoad;
@@ -114,7 +114,9 @@ impl<'a> Partitions<'a> {
         let is_busy = |load: &&TopicLoad| {
             scale::shows_totals(scene)
                 || !load.hot.is_empty()
-                || topic_rate(scene, load.spread.fullest.name().topic) > 0.0
+                || of_topic(views, load.spread.fullest.name().topic)
+                    .iter()
+                    .any(|it| rates(scene, it).is_some_and(|it| it.records > 0.0))
         };
         let least_even = loads.iter().filter(is_busy).max_by(|one, other| {
             one.spread

@@ -38,12 +38,6 @@ pub(super) fn bytes_top<'a>(
     rows.filter_map(bytes).fold(1.0, f64::max)
 }
 
-/// The records per second that fill a topic's chart, unless the bars are totals.
-pub(in crate::tui::panel) fn rate_top(scene: &Scene<'_>) -> Option<f64> {
-    let top = top(scene, |it| it.topic, 0.0);
-    (!shows_totals(scene) && top > 1.0).then_some(top)
-}
-
 /// The value of a full bar, for the shown topics of this run and of the one that it is compared
 /// with. `select` chooses a partition's load or a topic's, and `largest` is the longest bar now.
 pub(super) fn top(scene: &Scene<'_>, select: fn(Peak) -> f64, largest: f64) -> f64 {

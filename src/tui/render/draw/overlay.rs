@@ -144,7 +144,7 @@ fn sheet_lines(scene: &Scene<'_>, sheet: &Sheet, width_max: u16) -> (String, Vec
         ),
         Sheet::Why(chains) => (
             format!("Why: {}", scene.pane_name(scene.model.panes.focus)),
-            why::lines(theme, chains, &scene.model.sheet.offers, width),
+            why::lines(scene, chains, width),
         ),
         Sheet::Problems(text) => (
             "Could not reload the scenario".to_owned(),

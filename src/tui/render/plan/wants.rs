@@ -97,13 +97,14 @@ impl Scene<'_> {
             || self.model.panes.focus == Pane::Markers
             || self.is_log_asked_for();
         let (clients, partitions) = self.transaction_lanes();
+        let readers = 2 * u16::from(self.demo().is_some_and(Demo::has_change));
         let content = Content {
             summary: lanes::summary::lanes(self),
             overlaps: lanes::overlaps(self),
             partitions: partitions::lanes::count(self)
                 .saturating_add(partitions::lanes::paired(self)),
-            markers: has_markers.then(|| cells(clients + partitions)),
-            markers_needed: MARKERS_NEEDED
+            markers: has_markers.then(|| cells(clients + partitions) + readers),
+            markers_needed: (MARKERS_NEEDED + readers / 2)
                 * u16::from(self.demo().is_some_and(|it| it.needs_markers)),
             has_view: Pane::MAIN.map(|it| {
                 !self.shows_lanes(it) || matches!(self.pane_view(it), View::Chart | View::Latency)
@@ -149,7 +150,7 @@ impl Scene<'_> {
             return 0;
         }
         let (clients, partitions) = self.transaction_lanes();
-        markers::timeline::lines(clients, partitions)
+        clients + partitions + markers::timeline::MARGIN_LINES
     }
 
     /// The lanes of transactional producers and their ids, and those of their partitions.

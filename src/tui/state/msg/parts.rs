@@ -13,7 +13,6 @@ use crate::command::prompt::table::Table;
 use crate::command::screen::Branch;
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
-use crate::experiment::effects::MeasuredChange;
 use crate::experiment::replay::offers::Offer;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::observation::metrics::Metric;
@@ -180,8 +179,6 @@ pub(crate) enum FrontEndMsg {
     Demo(Box<Demo>),
     /// Draw a picture, with this timeline.
     Picture(Timeline),
-    /// Show the effects of a demo's change.
-    Effects(Vec<MeasuredChange>),
     /// Do not pause at marks, because a script has its own pauses or nobody could resume.
     StopPresenting,
     /// Use the words of plain mode, ASCII, and tables instead of the flow and activity views.

@@ -40,11 +40,6 @@ pub(super) fn update(model: &mut Model, message: FrontEndMsg) {
         FrontEndMsg::Hints => model.footer.shows_hints = true,
         FrontEndMsg::Picture(timeline) => model.picture = Some(timeline),
         FrontEndMsg::Demo(demo) => model.demo = Some(*demo),
-        FrontEndMsg::Effects(effects) => {
-            if let Some(demo) = &mut model.demo {
-                demo.effects = effects;
-            }
-        }
         FrontEndMsg::StopPresenting => model.settings.presenter = Switch::Off,
         FrontEndMsg::Plain => {
             model.front_end.medium = Medium::Lines;

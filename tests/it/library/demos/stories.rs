@@ -1,4 +1,4 @@
-//! Tests the demo of a scenario without captions: its steps, its figures and its second run.
+//! Tests the demo of a scenario without captions: its timeline, its figures and its second run.
 
 use serde_json::Value;
 
@@ -51,44 +51,190 @@ fn an_outage_is_told_through_its_recovery_and_then_played_with_its_fix() {
     assert_tells(
         &recording,
         &[
-            "every record arrives in time",
-            "Broker 2 is killed. The fault lasts 15 s.",
-            "Acknowledgements stop",
-            "Why?",
-            "send() blocks",
-            "flow normally again",
-            "The result:",
-            "plays again, with buffer.memory 512 KiB →",
-            "every record got through",
+            "Outage",
+            "10.0s ▼ broker kill 2 --for 15s (the cause)",
+            "is full, so send() blocks and records are never sent",
+            "shop has recovered",
+            "again, with buffer.memory 512 KiB →",
+            "With buffer.memory 512 KiB →",
         ],
     );
 
     let last = last_screen(&recording);
-    for part in ["now 40.000s of 40s", " before ", " after ", "→ 100%"] {
+    for part in ["now 40.000s of 40s", " before ", " after "] {
         assert!(last.contains(part), "{part}: {last}");
     }
 }
 
 #[test]
-fn the_result_and_the_fix_agree_with_headless_runs() {
+fn the_captions_of_the_first_run_are_the_rows_of_the_report_and_nothing_else() {
+    let action = "{ at = '10s', do = 'broker kill 2' }, \
+                  { at = '12s', do = 'broker start 2', note = 'Back on' }";
+    let paused = "scenario.duration = '60s'
+        timeline = [{ at = '15s', do = 'consumer pause g --for 25s' }]";
+    for text in [
+        OUTAGE.to_owned(),
+        OUTAGE.replace("{ at = '10s', do = 'broker kill 2 --for 15s' }", action),
+        format!("{QUIET}{paused}"),
+    ] {
+        let folder = folder_with(&text);
+        let report: Value = serde_json::from_str(&folder.stdout("own.toml --format json")).unwrap();
+        let rows = report["timeline"].as_array().unwrap();
+        let recording = record(&folder, "own.toml --auto");
+        let all = labels(&recording);
+        let is_row = |it: &&&str| it.starts_with(|c: char| c.is_ascii_digit());
+        let told: Vec<_> = all[1..].iter().take_while(is_row).copied().collect();
+        // The title comes first, and then the fix with its figures, or the result.
+        assert!(all.len() - told.len() <= 3, "{all:#?}");
+
+        let told = told.join(" ");
+        let time = regex::Regex::new(r"(?:^| )\d+\.\ds ").unwrap();
+        let told: Vec<_> = time.split(&told).skip(1).collect();
+        assert!(rows.len() > 1 && rows.len() == told.len(), "{told:#?}");
+        for (row, caption) in rows.iter().zip(told) {
+            for part in ["text", "note", "verdict"].map(|it| row[it].as_str()) {
+                assert!(
+                    caption.contains(&words(part.unwrap_or(""))),
+                    "{row}: {caption}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn the_closing_figures_are_those_of_the_lanes_and_of_headless_runs() {
     let folder = folder_with(OUTAGE);
     let recording = record(&folder, "own.toml --auto");
-    let captions = labels(&recording).join(" ");
+    let closing = labels(&recording).pop().unwrap();
     let delivery = |options: &str| {
         let report = words(&folder.stdout(&format!("own.toml --brief{options}")));
         found(r"Delivery \S+ (.*?) . Latency", &report)
     };
 
-    let unsent = found(r"The result: ([\d,]+) records never sent", &captions);
+    let unsent = found(r"never sent ([\d,]+) → 0", closing);
     assert!(delivery("").ends_with(&format!("; {unsent} never sent")));
+    assert!(last_screen(&recording).contains(&format!("harmed ✗ {unsent} never sent")));
 
-    let mebibytes: f64 = found(r"→ ([\d.]+) MiB", &captions).parse().unwrap();
+    let mebibytes: f64 = found(r"→ ([\d.]+) MiB", closing).parse().unwrap();
     let fixed = delivery(&format!(" --set buffer.memory={}", mebibytes * 1_048_576.0));
     assert!(fixed.starts_with("100% of"), "{fixed}");
 }
 
 #[test]
-fn a_demo_has_one_layout_and_no_keys_and_takes_30_to_90_seconds() {
+fn a_demo_lasts_about_45_seconds_at_its_usual_pace_and_stands_still_for_a_third_at_most() {
+    let folder = folder_with(OUTAGE);
+    for (option, pace) in [("", 1.0), (" --speed 1.5", 1.5), (" --speed 0.5", 0.5)] {
+        let frames = folder.frames(&format!("own.toml --auto{option}"));
+        // The last frame stays for 2 s at any pace.
+        let length = frames[frames.len() - 1].0;
+        assert!((40.0..=48.0).contains(&((length - 2.0) * pace)), "{length}");
+
+        let clock = |screen: &str| found(r"now (\S+)", screen);
+        let steps = frames.windows(2).map(|it| {
+            let moving = if clock(&it[0].1) == clock(&it[1].1) {
+                0.0
+            } else {
+                0.2
+            };
+            it[1].0 - it[0].0 - moving
+        });
+        let still: f64 = steps.sum();
+        assert!(3.0 * still <= length, "{still} of {length}");
+    }
+}
+
+#[test]
+fn the_scenario_can_caption_the_second_run() {
+    let own = "narration = [{ at = '12s', second-run = true, say = 'The buffer holds.' }]";
+    let folder = folder_with(&format!("{own}\n{OUTAGE}"));
+    let recording = record(&folder, "own.toml --auto");
+    assert_tells(
+        &recording,
+        &["(the cause)", "Fix:", "The buffer holds.", "With buffer"],
+    );
+
+    let markers = recording.markers.iter();
+    let screens: Vec<_> = markers.filter(|it| it.0 == "The buffer holds.").collect();
+    assert!(screens.len() == 1 && screens[0].1.contains("with the fix"));
+    assert!(!folder.stdout("shot own.toml --at 13s").contains("holds."));
+}
+
+#[test]
+fn a_hot_key_closes_with_its_salts_and_the_peak_that_its_lane_has() {
+    let folder = folder_with(
+        "scenario.duration = '60s'
+        cluster.brokers = 3
+        topic = [{ name = 't', partitions = 6 }]
+        consumer = [{ group = 'g', topic = 't', members = 6, rate = 60 }]
+        [[producer]]
+        name = 'p'
+        load = [
+          { topic = 't', rate = 60, key.uniform = 500 },
+          { topic = 't', key = ['big'], rate = [
+            { rate = 0 }, { from = '12s', rate = 130 }, { from = '30s', rate = 0 }] },
+        ]",
+    );
+    let recording = record(&folder, "own.toml --auto");
+    // Twice the partitions.
+    assert_tells(
+        &recording,
+        &["g falls behind", "g begins to catch up", "12 salts"],
+    );
+
+    let (_, screen) = recording
+        .markers
+        .iter()
+        .find(|it| it.0.contains("begins to"))
+        .unwrap();
+    let now: f64 = found(r"now ([\d.]+)s", screen).parse().unwrap();
+    assert!(
+        (30.0..31.5).contains(&now),
+        "the backlog grows until 30 s: {now}"
+    );
+    let last = last_screen(&recording);
+    let peak = found(r"peak unread ([\d,]+) →", last);
+    assert!(last.contains(&format!("peak {peak} before")), "{last}");
+}
+
+#[test]
+fn a_shorter_transaction_timeout_pairs_the_readers_wait_and_not_the_equal_harm() {
+    let folder = folder_with(
+        "scenario.duration = '60s'
+        cluster.brokers = 3
+        topic = [{ name = 't' }]
+        consumer = [{ group = 'g', topic = 't', isolation = 'read_committed' }]
+        timeline = [{ at = '10.5s', do = 'producer crash b' }]
+        [[producer]]
+        name = 'a'
+        load = [{ topic = 't', rate = 20 }]
+        [[producer]]
+        name = 'b'
+        config = { transactional.id = 'b', transaction.timeout.ms = 35000 }
+        load = [{ topic = 't', rate = 20, transaction.every = '1s' }]",
+    );
+    let line = "own.toml --fix producer.b.config.transaction.timeout.ms=5000";
+    let recording = record(&folder, line);
+    assert_tells(
+        &recording,
+        &["g has caught up, after a transaction timeout"],
+    );
+
+    let last = last_screen(&recording);
+    let [before, after] =
+        ["before", "after"].map(|it| found(&format!(r"waited (\S+) s {it}"), last));
+    assert!(
+        last.contains(&format!("readers' wait {before} s → {after} s")),
+        "{last}"
+    );
+    // The timeouts are 30 s apart, which is three of the coordinator's rounds.
+    let [before, after] = [before, after].map(|it| it.parse::<f64>().unwrap());
+    assert!((before - after - 30.0).abs() < 0.2, "{last}");
+    assert_eq!(last.matches("harmed").count(), 1, "{last}");
+}
+
+#[test]
+fn a_demo_has_one_layout_and_no_keys() {
     let frames = folder_with(OUTAGE).frames("own.toml --auto");
     let borders = |screen: &str| -> Vec<usize> {
         let lines = screen.lines().enumerate();
@@ -109,7 +255,6 @@ fn a_demo_has_one_layout_and_no_keys_and_takes_30_to_90_seconds() {
             assert!(!screen.contains(key), "{screen}");
         }
     }
-    assert!((30.0..=90.0).contains(&frames[frames.len() - 1].0));
 }
 
 #[test]
@@ -132,8 +277,11 @@ fn a_caption_names_the_key_that_starts_an_incident_and_its_partition() {
 
     let recording = record(&folder, "own.toml --auto");
     let (caption, screen) = &recording.markers[1];
-    assert!(caption.starts_with("Key big now gets 150 records/s"));
-    assert!(caption.ends_with(&format!("partition t-{partition}.")));
+    assert!(
+        caption.starts_with("8.0s ▼ key big now gets 150 records/s"),
+        "{caption}"
+    );
+    assert!(caption.contains(&format!("partition t-{partition}")));
     assert!(screen.contains("now 8.000s"), "{screen}");
 }
 
@@ -147,10 +295,10 @@ fn a_fault_that_no_setting_prevents_is_played_once_and_a_long_healthy_end_is_lef
     assert_tells(
         &recording,
         &[
-            "is paused",
+            "consumer pause g",
             "falls behind",
             "caught up",
-            "no setting to try",
+            "Result: no record was harmed, with a peak of",
         ],
     );
 
@@ -165,7 +313,7 @@ fn a_healthy_run_gets_no_incident_and_no_fix() {
     let recording = record(&folder, "own.toml --fix");
     assert_eq!(
         labels(&recording)[1..],
-        ["Every record was delivered in time. No change is needed."]
+        ["Result: no record was harmed or late."]
     );
 }
 
@@ -183,10 +331,10 @@ fn each_of_two_problems_follows_its_own_trigger() {
         &record(&folder, "own.toml --fix"),
         &[
             "max.request.size=100",
-            "refused with RecordTooLargeException",
-            "group g is paused",
-            "group g falls behind",
-            "g has not caught up by the end. The fix is to undo the change.",
+            "send() calls are refused",
+            "consumer pause g",
+            "g has not caught up",
+            "records refused",
         ],
     );
 }
@@ -198,7 +346,7 @@ fn a_part_of_a_run_gets_no_second_run() {
     let markers: Vec<_> = events.flatten().filter(|it| it[1] == "m").collect();
 
     let last = markers[markers.len() - 1][2].as_str().unwrap();
-    assert!(last.starts_with("The result:"), "{last}");
+    assert!(last.starts_with("Result:"), "{last}");
 }
 
 #[test]
@@ -208,9 +356,8 @@ fn a_reason_is_told_with_the_harm_that_it_explains() {
     let recording = record(&folder, &format!("own.toml --auto {options}"));
 
     let mut reasons = recording.markers.iter();
-    let (caption, screen) = reasons.find(|it| it.0.contains("max.block.ms")).unwrap();
-    assert!(caption.contains("BufferExhaustedException"), "{caption}");
-    assert!(regex::Regex::new(r"\d refused").unwrap().is_match(screen));
+    let (caption, _) = reasons.find(|it| it.0.contains("max.block.ms")).unwrap();
+    assert!(caption.contains("send() calls are refused"), "{caption}");
 }
 
 #[test]
@@ -225,15 +372,15 @@ fn a_deploy_of_larger_records_is_fixed_by_settings_and_not_by_leaving_it_out() {
     assert_tells(
         &record(&folder, "own.toml --auto"),
         &[
-            "A deploy to p makes each record 1.1 MiB.",
+            "deploy p record-size=1200000",
             "max.request.size 1 MiB → 2 MiB",
-            "every record got through",
+            "→ 0",
         ],
     );
 }
 
 #[test]
-fn a_refused_command_is_neither_told_nor_drawn() {
+fn a_refused_command_is_no_cause_and_is_not_drawn() {
     let folder = folder_with(&format!(
         "{QUIET}scenario.duration = '20s'
         timeline = [{{ at = '5s', do = 'producer pause p' }}]"
@@ -241,8 +388,7 @@ fn a_refused_command_is_neither_told_nor_drawn() {
     let line = "own.toml --auto --set producer.p.start=10s";
     let recording = record(&folder, line);
     let captions = labels(&recording).join(" ");
-    assert!(!captions.contains("is paused"), "{captions}");
-    assert!(captions.contains("producer pause p at 5.0 s was refused"));
+    assert!(!captions.contains("(the cause)"), "{captions}");
     assert!(!last_screen(&recording).contains("p paused"));
 
     let warning = folder.run(&format!("record {line} --fps 5")).stderr;
@@ -250,7 +396,7 @@ fn a_refused_command_is_neither_told_nor_drawn() {
 }
 
 #[test]
-fn a_command_to_a_fleet_reaches_every_instance_and_is_told_once() {
+fn a_command_to_a_fleet_reaches_every_instance() {
     let folder = folder_with(&format!(
         "{QUIET}scenario.duration = '20s'
         timeline = [
@@ -259,14 +405,6 @@ fn a_command_to_a_fleet_reaches_every_instance_and_is_told_once() {
         ]"
     ));
     let fleet = "own.toml --set producer.p.count=4";
-    assert_tells(
-        &record(&folder, &format!("{fleet} --auto")),
-        &[
-            "4 instances of p send 200 records/s",
-            "All instances of p now send 400 records/s together.",
-            "all instances of p and broker 1 are cut",
-        ],
-    );
 
     // 4 × (50 × 20 s + 50 × 2 s), give or take a record at each of three changes of an instance.
     let report = folder.stdout(&format!("{fleet} --format json --replay-budget 0"));
@@ -276,7 +414,7 @@ fn a_command_to_a_fleet_reaches_every_instance_and_is_told_once() {
 }
 
 #[test]
-fn a_dead_consumer_is_told_with_its_removal_and_no_standing_warning() {
+fn a_dead_consumer_is_told_with_its_recovery_and_its_fix() {
     let folder = folder_with(
         "scenario.duration = '90s'
         cluster.brokers = 1
@@ -295,71 +433,10 @@ fn a_dead_consumer_is_told_with_its_removal_and_no_standing_warning() {
     assert_tells(
         &recording,
         &[
-            "keeps its partitions",
-            "the group removes g/2",
+            "consumer crash g/2",
+            "g has caught up",
             "session.timeout.ms 45 s → 10 s",
-            "instead of",
+            "peak unread",
         ],
     );
-    // The two clients hash keys differently, which is no part of this incident.
-    assert!(!labels(&recording).join(" ").contains("partitioner"));
-}
-
-#[test]
-fn a_harm_that_ends_long_before_the_recovery_is_told_with_its_length() {
-    let has_length = |timeline: &str| {
-        let text = OUTAGE.replace("{ at = '10s', do = 'broker kill 2 --for 15s' }", timeline);
-        let line = "own.toml --auto --to 40s --set max.block.ms=0";
-        let captions = labels(&record(&folder_with(&text), line)).join("\n");
-        let caption = found(r"(.*) records of shop are refused", &captions);
-        caption.starts_with("For ")
-    };
-
-    let kill = "{ at = '10s', do = 'broker kill 2 --for 15s' }";
-    let delay = "{ at = '12s', do = 'link delay shop 1 300ms --for 25s' }";
-    assert!(has_length(&format!("{kill}, {delay}")));
-    assert!(!has_length(kill));
-}
-
-#[test]
-fn a_slow_link_is_explained_by_the_request_limit_only_where_that_is_reached() {
-    let text = OUTAGE.replace("broker kill 2", "link delay shop * 1500ms");
-    let rdkafka = text.replace("config.buffer.memory = 524288", "client = 'librdkafka'");
-    for (text, reason) in [
-        (text, "only a few requests at a time"),
-        (rdkafka, "Responses come late"),
-    ] {
-        let recording = record(&folder_with(&text), "own.toml --auto --to 40s");
-        assert_tells(&recording, &["is delayed", reason]);
-    }
-}
-
-#[test]
-fn a_quota_is_called_shared_only_by_several_instances() {
-    let quota = "kafka-configs.sh --alter --entity-type clients --entity-name shop \
-        --add-config producer_byte_rate=5000";
-    for (count, is_shared) in [(1, false), (3, true)] {
-        let text = OUTAGE.replace("broker kill 2 --for 15s", quota);
-        let text = format!("{text}\ncount = {count}\nconfig.client.id = 'shop'");
-        let recording = record(&folder_with(&text), "own.toml --auto --to 40s");
-        let why = found(r"(Why\?.*)", &labels(&recording).join("\n"));
-        assert!(why.contains("producer_byte_rate"), "{why}");
-        assert_eq!(why.contains("which 3 instances share"), is_shared, "{why}");
-    }
-}
-
-#[test]
-fn a_harm_is_not_left_to_the_unrelated_fault_before_it() {
-    let captions = |timeline: &str| {
-        let text = OUTAGE.replace("{ at = '10s', do = 'broker kill 2 --for 15s' }", timeline);
-        let line = "own.toml --auto --to 40s --set max.block.ms=0";
-        labels(&record(&folder_with(&text), line)).join("\n")
-    };
-
-    let cut = "{ at = '10s', do = 'link cut shop * --for 15s' }";
-    let both = captions(&format!(
-        "{cut}, {{ at = '12s', do = 'disk slow 3 50MB/s' }}"
-    ));
-    assert!(both.contains("due to what began at 10 s"), "{both}");
-    assert!(!captions(cut).contains("due to what began"));
 }

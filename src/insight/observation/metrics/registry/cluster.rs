@@ -201,8 +201,6 @@ fn led(run: &Reading<'_>, broker: &BrokerView, counts: fn(LeaderState) -> bool) 
 
 table! {
     TOPIC: TopicIndex;
-    /// A topic metric.
-    enum TopicMetric;
 
     "kdrill-records-in" Records
         "Total records appended, including transaction markers."
@@ -210,7 +208,7 @@ table! {
     "kdrill-bytes-in" Bytes
         "Total bytes appended."
         => value(|run, &topic| Some(sum(run, topic, |it| it.bytes_in)));
-    RecordsInRate "kdrill-records-in-rate" RecordsPerSecond
+    "kdrill-records-in-rate" RecordsPerSecond
         "Records appended over the last second, including transaction markers."
         => rate(|run, &topic| Some(sum(run, topic, |it| it.records_in)));
     "kdrill-bytes-in-rate" BytesPerSecond
@@ -219,7 +217,7 @@ table! {
     "kdrill-queued-batches" Count
         "Batches that producers have buffered for the topic."
         => value(|run, &topic| Some(sum(run, topic, |it| it.queued_batches.into())));
-    QueuedBytes "kdrill-queued-bytes" Bytes needs Producers
+    "kdrill-queued-bytes" Bytes needs Producers
         "Bytes that producers have buffered for the topic."
         => value(|run, &topic| Some(sum(run, topic, |it| it.queued_bytes)));
     "kdrill-max-over-mean" Ratio

@@ -1,4 +1,4 @@
-//! The harmed records so far, by outcome, for the summary's lane and the captions of a demo.
+//! The harmed records so far, by outcome, for the summary's lane and the figures of a demo.
 
 use std::cmp::Reverse;
 
@@ -54,7 +54,7 @@ impl Harms {
         } else {
             (0, total.queued)
         };
-        let is_gone = deleted + history.skipped + pending > 0;
+        let is_gone = deleted + history.skipped + history.repeated + pending > 0;
 
         let mut measured = [
             (Measure::Lost, total.lost),
@@ -63,6 +63,7 @@ impl Harms {
             (Measure::Refused, total.refusals),
             (Measure::Abandoned, total.abandoned),
             (Measure::Duplicated, total.duplicated),
+            (Measure::Repeated, history.repeated),
             (Measure::Reordered, total.reordered),
             (Measure::Deleted, deleted),
             (Measure::Aborted, total.aborted),

@@ -3,7 +3,7 @@
 use super::harms::Harms;
 use super::{Reader, Row};
 use crate::insight::measurement::accounts::thresholds::{STALL, WAIT_COST};
-use crate::insight::measurement::accounts::{Health, simulated};
+use crate::insight::measurement::accounts::{Health, ProducerAccount, simulated};
 use crate::insight::measurement::impact::{Impact, Point, Track};
 use crate::insight::observation::load_scale::scheduled_rate;
 use crate::insight::observation::metrics::series::Bucket;
@@ -25,7 +25,7 @@ fn with_subject(text: String, subject: Option<&str>) -> Vec<String> {
 }
 
 /// Ever fewer of the clauses, with the number of those left out: `9 lost, 4 failed +2`.
-pub(super) fn lists(clauses: &[String]) -> Vec<String> {
+fn lists(clauses: &[String]) -> Vec<String> {
     let list = |count: usize| match clauses.len() - count {
         0 => clauses.join(", "),
         more => format!("{} +{more}", clauses[..count].join(", ")),
@@ -128,10 +128,23 @@ impl Reader<'_> {
         }
 
         row.values = vec![all];
-        let share = harms.total.delivery().share().filter(|it| *it < 1.0);
-        row.notes
-            .extend(share.map(|it| format!("{} delivered", number::share(it))));
+        row.notes.extend(self.delivered(&harms));
         row
+    }
+
+    /// The share of the records that got through, in the worst of a few services.
+    fn delivered(&self, harms: &Harms) -> Option<String> {
+        let share = |it: &ProducerAccount| it.delivery().share().filter(|it| *it < 1.0);
+        let text = |share| format!("{} delivered", number::share(share));
+        let services = (!self.scene.is_fleet()).then(|| self.scene.session.accounts().services());
+        let Some(services) = services.filter(|it| it.len() > 1) else {
+            return share(&harms.total).map(text);
+        };
+        let shares = services
+            .iter()
+            .filter_map(|(name, it)| Some((name, share(&it.1)?)));
+        let (name, least) = shares.min_by(|a, b| a.1.total_cmp(&b.1))?;
+        Some(format!("{} in {name}", text(least)))
     }
 
     /// Whether a long latency is only that of delivery reports, which are never late.
@@ -163,12 +176,9 @@ impl Reader<'_> {
             _ if self.waits_for_poll(current) => vec![format!("{} until poll()", seconds(current))],
             _ => with_subject(seconds(current), subject(current)),
         };
-        if let Some(peak) = track.peak {
-            row.results = with_subject(format!("peak {}", seconds(peak)), subject(peak));
-            if is_past(peak, current) {
-                row.notes.clone_from(&row.results);
-            }
-        }
+        let peak = self.history.most_latency();
+        row.results = with_subject(format!("peak {}", seconds(peak)), subject(peak));
+        row.note_peak(track.peak, current);
         row
     }
 
@@ -195,17 +205,13 @@ impl Reader<'_> {
             _ => records(track.last),
         };
         row.values = with_subject(value, subject(track.last));
-        if let Some(peak) = track.peak {
-            let peak = Point {
-                impact: peak.impact,
-                ..self.history.most_unread
-            };
-            let subject = subject(peak).filter(|_| config.groups.len() > 1);
-            row.results = with_subject(format!("peak {}", records(peak)), subject);
-            if is_past(peak, track.last) {
-                row.notes.clone_from(&row.results);
-            }
-        }
+        let peak = Point {
+            impact: row.worst,
+            ..self.history.most_unread
+        };
+        let subject = subject(peak).filter(|_| config.groups.len() > 1);
+        row.results = with_subject(format!("peak {}", records(peak)), subject);
+        row.note_peak(track.peak.and(Some(peak)), track.last);
         row
     }
 
@@ -276,19 +282,28 @@ impl Reader<'_> {
         let mut row = self.row("disk", track, false, Scale::Linear(1.0));
         let used = number::share(track.last.value);
         row.values = vec![format!("{used} of the fullest"), used];
-        if let Some(peak) = track.peak.filter(|it| is_past(*it, track.last)) {
-            row.notes = vec![format!("peak {}", number::share(peak.value))];
-        }
+        row.results.extend(
+            track
+                .peak
+                .map(|it| format!("peak {}", number::share(it.value))),
+        );
+        row.note_peak(track.peak, track.last);
         row
     }
 }
 
-/// Whether a peak is far enough above the current value to be worth a note.
-fn is_past(peak: Point, current: Point) -> bool {
-    let factor = if current.impact < peak.impact {
-        1.0
-    } else {
-        2.0
-    };
-    factor * current.value < peak.value
+impl Row {
+    /// Adds the result as a note, if its peak is far enough above the current value.
+    fn note_peak(&mut self, peak: Option<Point>, current: Point) {
+        let factor = |peak: Point| {
+            if current.impact < peak.impact {
+                1.0
+            } else {
+                2.0
+            }
+        };
+        if peak.is_some_and(|it| factor(it) * current.value < it.value) {
+            self.notes.clone_from(&self.results);
+        }
+    }
 }

@@ -2,30 +2,24 @@
 //! consumers, or what blocked them longest.
 
 use crate::insight::observation::names;
-use crate::insight::observation::transaction_history::Activity;
 use crate::sim::ids::PartitionIndex;
 use crate::sim::time::SimTime;
 use crate::sim::view::ProducerView;
 use crate::text::number;
 use crate::tui::scene::Scene;
+use crate::tui::style::clock::RunClock;
 
 /// Describes the oldest stall of a last stable offset that still lasts, or else the longest one.
 pub(super) fn note(scene: &Scene<'_>) -> Option<String> {
     let simulation = scene.session.simulation();
-    let lanes = &scene.session.insight().transaction_history().partitions;
-    let stalls = lanes.iter().flat_map(|(&partition, lane)| {
-        // A merged run covers several stalls and the time between them.
-        let runs = lane.runs(Activity::Stalled).iter();
-        runs.filter(|run| run.count == 1)
-            .map(move |run| (partition, run))
-    });
+    let stalls = scene.session.insight().transaction_history().stalls();
     let (partition, stall) = stalls.max_by_key(|(_, run)| run.to.since(run.from))?;
     let name = names::topic_partition(scene.config(), partition);
     let length = number::span(stall.to.min(scene.now()).since(stall.from));
     if stall.to != SimTime::NEVER {
         return Some(format!(
-            "{name}: an open transaction blocked read_committed for {length}, until {:.1}s",
-            stall.to.as_seconds()
+            "{name}: an open transaction blocked read_committed for {length}, until {}",
+            RunClock::of(scene.session).tenths(stall.to)
         ));
     }
     let index = simulation.find_partition(partition)?;

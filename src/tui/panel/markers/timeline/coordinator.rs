@@ -10,7 +10,7 @@ use crate::tui::scene::Scene;
 use crate::tui::style::text;
 
 /// The most ids that get a note.
-const IDS_MAX: usize = 3;
+pub(super) const IDS_MAX: usize = 3;
 
 /// The lines that lead from the hash of each id to its coordinator. Only an expanded pane has them,
 /// or a run in which a coordinator is killed.

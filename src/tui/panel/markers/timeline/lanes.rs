@@ -1,30 +1,53 @@
 //! The lanes of pane 4: the transactions of loads and real clients on the summary's time axis.
 
+use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
+use super::coordinator::IDS_MAX;
 use super::row::{self, Subject};
 use super::scale::Scale;
-use super::strip::{Bins, Strip};
+use super::strip::Bins;
 use super::symbol::Symbol;
 use crate::command::screen::pane::Pane;
 use crate::compact::SortedSet;
-use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space};
+use crate::insight::measurement::impact::Impact;
+use crate::sim::time::SimTime;
+use crate::text::number;
+use crate::tui::layout::below;
+use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space, marked};
 use crate::tui::panel::list;
 use crate::tui::panel::markers::{counts, title, transactions};
+use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
+use crate::tui::state::demo::Demo;
 use crate::tui::state::listing::Listing;
 use crate::tui::style::shorten::Shortener;
 use crate::tui::style::text;
+use crate::tui::widget::lane::{self, Bars};
+use crate::tui::widget::scale::nice_top;
 
 const NAME_CELLS_MIN: u16 = 8;
+/// From this many rows on, an expanded pane and that of a demo with a change have the lane of the readers' wait.
+const WAIT_ROWS_MIN: u16 = 3;
+/// The lines for what blocks readers, and for the latest exception.
+const DETAIL_LINES: u16 = 4;
 
 pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
     let transactions = transactions(scene);
     let mut groups = row::groups(scene);
-    // A coordinator's lane adds least to those of its producer and partitions.
+    let is_demo = scene.demo().is_some_and(Demo::has_change);
+    let has_wait = (is_demo || scene.is_expanded()) && WAIT_ROWS_MIN <= space.rows;
+    let wait = has_wait.then(|| readers_wait(scene, space));
+    let reserved = u16::from(has_wait) * (1 + u16::from(space.is_paired));
+    let space = Space {
+        rows: space.rows - reserved,
+        ..space
+    };
+    // A coordinator's lane adds little to that of its only producer.
     if groups.iter().map(Vec::len).sum::<usize>() > space.rows.into() {
-        groups[1].clear();
+        let is_shared = |it| matches!(it, Subject::Coordinator(id) if row::is_shared(scene, id));
+        groups[1].retain(|it| is_shared(it.subject) && WAIT_ROWS_MIN < space.rows);
     }
     let rows = row::arrange(scene, groups, space.rows.into());
     let first = scene
@@ -56,8 +79,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         let width = space.text_cells.saturating_sub(cells + 1);
         text.extend(row.status_line(scene, &transactions, width));
 
-        let timeouts = row.timeouts(scene, &transactions);
-        let strip = Strip::read(row.lane, bins, &timeouts, scene.is_secret());
+        let strip = row.strip(scene, &transactions, bins);
         let line = strip.line((&scale.columns, scale.detail), theme, &mut SortedSet::new());
         Lane {
             weight: 0,
@@ -69,6 +91,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         let text = vec![theme.dim("no transactions yet").into()];
         lanes.push(Lane::new("", text, Plot::Text(Vec::new())));
     }
+    lanes.extend(wait);
 
     let mut state = title(theme, Some(counts(scene, &transactions)));
     if rows.len() > space.rows.into() {
@@ -77,9 +100,49 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     Lanes {
         all: lanes,
         values: values(scene, &state),
+        count: rows.len(),
+        page: space.rows,
         listing: Some(Listing::Lines),
         ..Lanes::default()
     }
+}
+
+/// For how long a transaction that is open for unusually long has kept readers waiting.
+fn readers_wait(scene: &Scene<'_>, space: Space) -> Lane {
+    let theme = scene.theme();
+    let history = scene.session.insight().transaction_history();
+    let wait = |(from, to): (SimTime, SimTime)| {
+        let stalls = history.stalls().filter(|(_, it)| from < it.to);
+        let waits = stalls.map(|(_, it)| it.to.min(to).min(scene.now()).since(it.from));
+        waits.max().unwrap_or_default().as_seconds()
+    };
+    let impact = |seconds: f64| Impact::Cost.when(seconds > 0.0);
+    let columns = 0..space.columns.past();
+    let values: Vec<_> = columns
+        .map(|it| Some(wait(space.columns.times(it))))
+        .collect();
+    let longest = history.longest_wait(scene.now()).as_seconds();
+    let bars = Bars {
+        impacts: values.iter().flatten().copied().map(impact).collect(),
+        ..Bars::new(theme, values, lane::Scale::Linear(nice_top(longest)))
+    };
+    let text = match longest {
+        0.0 => "no long wait".to_owned(),
+        _ => format!("waited {}", number::latency(longest)),
+    };
+    let text = marked(theme, "readers", Some(impact(longest)), &text);
+    Lane::new("readers", vec![text], Plot::Bars(bars)).with_unit(number::latency)
+}
+
+/// The lines that an expanded pane can fill below its lanes.
+pub(in crate::tui::panel) fn detail_lines(scene: &Scene<'_>) -> u16 {
+    DETAIL_LINES + 2 * transactions(scene).len().min(IDS_MAX) as u16
+}
+
+pub(in crate::tui::panel) fn details(scene: &Scene<'_>, area: Rect) -> TextPane {
+    let mut lines = super::notes(scene, &transactions(scene), area.width);
+    lines.extend(super::details(scene, below(area, lines.len() as u16)));
+    TextPane::page(Line::default(), lines, 0)
 }
 
 /// The state after a legend of as many glyphs as fit.

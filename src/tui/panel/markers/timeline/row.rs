@@ -5,11 +5,12 @@ use std::cmp::Reverse;
 
 use ratatui::text::{Line, Span};
 
+use super::strip::{Bins, Strip};
 use crate::command::screen::pane::Pane;
 use crate::compact::Sort;
 use crate::insight::observation::events::message::count;
 use crate::insight::observation::names;
-use crate::insight::observation::transaction_history::{Activity, Lane};
+use crate::insight::observation::transaction_history::{Activity, Lane, planned_length};
 use crate::kafka::transaction::TransactionState;
 use crate::sim::ids::{ProducerIndex, TopicPartition};
 use crate::sim::time::{SimSpan, SimTime};
@@ -26,14 +27,14 @@ pub(super) const ID_PREFIX: &str = "txn.id ";
 const FEW_TRANSACTIONS: u64 = 3;
 /// For this long after a routine commit, a row does not show the phases of the next transaction.
 const AFTER_COMMIT: SimSpan = SimSpan::from_seconds(2);
+/// A routine transaction ends within this of its planned length.
+const OVERDUE: SimSpan = SimSpan::from_millis(500);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Subject<'a> {
     Producer(ProducerIndex),
     Coordinator(&'a str),
     Partition(TopicPartition),
-    /// The distance from last stable offset to high watermark, below its partition.
-    Lag,
 }
 
 impl Subject<'_> {
@@ -135,15 +136,20 @@ pub(super) fn arrange<'a>(
 }
 
 impl Row<'_> {
+    pub(super) fn strip(&self, scene: &Scene<'_>, ids: &[TransactionView], bins: Bins) -> Strip {
+        let timeouts = self.timeouts(scene, ids);
+        Strip::read(self.lane, bins, &timeouts, scene.is_secret())
+    }
+
     /// When the coordinator recently aborted this row's transaction for `transaction.timeout.ms`.
-    pub(super) fn timeouts(&self, scene: &Scene<'_>, ids: &[TransactionView]) -> Vec<SimTime> {
+    fn timeouts(&self, scene: &Scene<'_>, ids: &[TransactionView]) -> Vec<SimTime> {
         let id = match self.subject {
             _ if scene.is_secret() => None,
             Subject::Producer(index) => scene.config().producers[index.index()]
                 .client
                 .transactional_id(),
             Subject::Coordinator(id) => Some(id),
-            Subject::Partition(_) | Subject::Lag => None,
+            Subject::Partition(_) => None,
         };
         let Some(view) = id.and_then(|id| find(ids, id)) else {
             return Vec::new();
@@ -155,11 +161,7 @@ impl Row<'_> {
         let ends = view.steps.iter().map(|step| (step.at, step.ended_by));
         let ends = ends.chain(last.map(|abort| (abort.at, abort.by)));
         // Of the producers that share an id, only the owner has the abort in its lane.
-        let producers = scene.config().producers.iter();
-        let is_shared = producers
-            .filter(|it| it.client.transactional_id() == id)
-            .count()
-            > 1;
+        let is_shared = is_shared(scene, &view.transactional_id);
         let is_own = |at: SimTime| {
             let mut aborts = self.lane.runs(Activity::Abort).iter();
             matches!(self.subject, Subject::Coordinator(_))
@@ -176,7 +178,7 @@ impl Row<'_> {
         let last = self.lane.last(Activity::Commit);
         !scene.is_scripted()
             && last > self.lane.last(Activity::Abort)
-            && last.is_some_and(|at| scene.now() < at + AFTER_COMMIT)
+            && last.is_some_and(|at| scene.now() < at + AFTER_COMMIT.min(usual_length(scene)))
     }
 
     /// As much of its status as fits.
@@ -208,10 +210,6 @@ impl Row<'_> {
                 Some(view) => coordinator_status(scene, view, timeout),
                 None => vec![Span::styled("no coordinator", theme.styles.tone.warn)],
             },
-            Subject::Lag => {
-                let peak = self.lane.lag.as_ref().map_or(0.0, |lag| lag.total().max);
-                return vec![theme.dim(format!("peak {}", count(peak as u64, "offset")))];
-            }
             Subject::Partition(name) => {
                 let Some(index) = simulation.find_partition(name) else {
                     return vec![theme.dim("deleted")];
@@ -220,17 +218,21 @@ impl Row<'_> {
                 let stable = view.last_stable_offset;
                 let high = view.high_watermark;
                 let lag = count(high.saturating_sub(stable), "offset");
-                if self.is_committing(scene) && !self.lane.is(Activity::Stalled) {
+                let is_stalled = self.lane.is(Activity::Stalled);
+                let wait = self.lane.held_since().map(|it| scene.now().since(it));
+                let usual = usual_length(scene);
+                if let Some(wait) = wait.filter(|&it| stable < high && (is_stalled || usual < it)) {
+                    let style = if is_stalled {
+                        theme.styles.tone.warn
+                    } else {
+                        theme.styles.text.plain
+                    };
+                    let state = Span::styled(format!("readers wait {}", number::span(wait)), style);
+                    vec![state, theme.dim(format!("{lag} behind"))]
+                } else if self.is_committing(scene) {
                     vec![theme.plain("flowing")]
                 } else if stable >= high {
                     vec![theme.plain("not blocked")]
-                } else if self.lane.is(Activity::Stalled) {
-                    let stall = self.lane.runs(Activity::Stalled).last();
-                    let since = stall.filter(|it| it.count == 1).map(|it| it.from);
-                    let wait = since.map(|it| format!(" {}", number::span(scene.now().since(it))));
-                    let state = format!("readers wait{}", wait.unwrap_or_default());
-                    let state = Span::styled(state, theme.styles.tone.warn);
-                    vec![state, theme.dim(format!("{lag} behind"))]
                 } else {
                     vec![theme.plain("open"), theme.dim(format!("{lag} behind"))]
                 }
@@ -305,6 +307,19 @@ impl Row<'_> {
         );
         status
     }
+}
+
+/// The longest that a routine transaction is open.
+fn usual_length(scene: &Scene<'_>) -> SimSpan {
+    let planned = planned_length(scene.config());
+    planned + planned.min(OVERDUE)
+}
+
+/// Whether several producers have this `transactional.id`.
+pub(super) fn is_shared(scene: &Scene<'_>, id: &str) -> bool {
+    let producers = scene.config().producers.iter();
+    let mut own = producers.filter(|it| it.client.transactional_id() == Some(id));
+    own.nth(1).is_some()
 }
 
 fn find<'v>(ids: &'v [TransactionView], id: &str) -> Option<&'v TransactionView> {

@@ -1,5 +1,5 @@
-//! The time axis of the dashboard's transaction timeline. It is linear for loads, and for scripts
-//! while every word fits. Otherwise it widens where events crowd, and compresses the quiet time.
+//! The time axis of the dashboard's transaction timeline. It is linear while every word fits.
+//! Otherwise it widens where events crowd, and compresses the quiet time.
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -7,12 +7,10 @@ use ratatui::layout::Rect;
 use super::strip::{Bins, Detail, Strip};
 use crate::compact::Sort;
 use crate::sim::time::SimTime;
-use crate::text::number;
+use crate::tui::scene::Scene;
 use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
-use crate::tui::style::theme::Theme;
-use crate::tui::widget::time_axis::Mark;
-use crate::tui::widget::time_axis::TimeAxis;
+use crate::tui::widget::time_axis::{Mark, TICK_JOINT, ticks};
 
 /// Fractions of a cell, in which the width of a quiet bin is measured.
 const CELL: usize = 32;
@@ -24,9 +22,6 @@ const DETAILS: [(Detail, usize); 5] = [
     (Detail::Aborts, 3),
     (Detail::Failures, 3),
 ];
-/// The joint with lines to the left, right and bottom.
-const TICK_JOINT: usize = 0b1110;
-
 /// The cells that the events of one bin need in one lane.
 struct Need {
     bin: usize,
@@ -89,17 +84,15 @@ impl Scale {
     }
 
     /// Draws the axis. Unless it is linear, its labels are the times of events.
-    pub(super) fn draw(&self, theme: &Theme, marks: &[Mark], area: Rect, buffer: &mut Buffer) {
-        if self.is_linear() {
-            let window = self.bins.window;
-            return TimeAxis {
-                theme,
-                window,
-                clock: RunClock::default(),
-                marks,
-            }
-            .draw(area, buffer);
-        }
+    pub(super) fn draw(&self, scene: &Scene<'_>, marks: &[Mark], area: Rect, buffer: &mut Buffer) {
+        let theme = scene.theme();
+        let clock = RunClock::of(scene.session);
+        let times = if self.is_linear() {
+            let ticks = ticks(self.bins.window, clock, area.width);
+            ticks.into_iter().map(|it| it.0).collect()
+        } else {
+            [&self.event_times[..], &[self.bins.now]].concat()
+        };
         let glyphs = theme.glyphs;
         let style = theme.styles.chart.axis;
         let line = glyphs.axis_x.repeat(area.width.into());
@@ -111,8 +104,8 @@ impl Scale {
             .collect();
         let mut free = 0;
         let mut previous = String::new();
-        for &at in self.event_times.iter().chain([&self.bins.now]) {
-            let label = number::moment(SimTime::from_millis(at.as_millis() / 100 * 100));
+        for at in times {
+            let label = clock.rounded(at);
             let width = text::width(&label);
             let is_clear =
                 |&x: &u16| row > 0 || marks.iter().all(|mark| !(x..x + width).contains(&mark.0));

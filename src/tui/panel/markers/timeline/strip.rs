@@ -113,7 +113,7 @@ impl Event {
     }
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Strip {
     /// The most important state within each bin.
     background: Vec<Option<Symbol>>,
@@ -310,10 +310,7 @@ impl Strip {
 
 /// The value of each cell, given the first column of each bin and the end of the last. `of` has a
 /// bin's values for its first cell and for any others. Bins that share a cell show their maximum.
-pub(super) fn spread<T: Copy + Default + Ord>(
-    columns: &[usize],
-    of: impl Fn(usize) -> (T, T),
-) -> Vec<T> {
+fn spread<T: Copy + Default + Ord>(columns: &[usize], of: impl Fn(usize) -> (T, T)) -> Vec<T> {
     let mut cells = vec![T::default(); columns.len() - 1];
     for (bin, ends) in columns.windows(2).enumerate() {
         let (mut value, rest) = of(bin);

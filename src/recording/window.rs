@@ -1,26 +1,29 @@
 //! The part of a run that a demo shows.
 
-use super::{MARGIN, history, is_start_up, tracks};
+use super::storyboard::STARTED;
+use crate::insight::measurement::impact::Impact;
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::tui::state::zoom::TimeWindow;
 
-/// The time axis of a demo of finished runs. It leaves out a healthy start or end that would take
-/// up most of it.
-pub(in crate::recording) fn of(first: &Session, second: Option<&Session>) -> TimeWindow {
-    let mut times = Vec::new();
-    for session in std::iter::once(first).chain(second) {
-        let triggers = session.triggers().into_iter();
-        let triggers = triggers.filter(|it| it.at > SimTime::ZERO);
-        times.extend(triggers.flat_map(|it| [it.at, it.end.unwrap_or(it.at)]));
-        times.extend(session.key_moment().map(|it| it.at));
+/// The least healthy time that a shortened demo keeps on either side of its incident.
+const MARGIN: SimSpan = SimSpan::from_seconds(10);
 
-        let all = history(session).into_iter().flat_map(|it| {
-            let tracks = tracks(it).into_iter().chain([&it.replicas, &it.disk]);
-            tracks.flat_map(|it| it.periods.all())
-        });
-        let all = all.filter(|it| !is_start_up(it));
-        times.extend(all.flat_map(|it| [it.from, it.to]));
+/// The time axis of a demo of finished runs, with captions at these `times`. It leaves out a
+/// healthy start or end that would take up most of it.
+pub(super) fn of(first: &Session, second: Option<&Session>, mut times: Vec<SimTime>) -> TimeWindow {
+    for session in std::iter::once(first).chain(second) {
+        let changes = session.all_changes().into_iter();
+        for change in changes.filter(|it| SimTime::ZERO < it.from) {
+            times.push(change.from);
+            times.extend(change.to.filter(|&it| it != SimTime::NEVER));
+        }
+
+        let tracks = session.insight().lanes.iter().flat_map(|it| it.tracks());
+        let periods = tracks.flat_map(|it| it.periods.all());
+        // Clients that connect, and groups that form, are only late.
+        let periods = periods.filter(|it| it.impact == Impact::Problem || STARTED < it.to);
+        times.extend(periods.flat_map(|it| [it.from, it.to]));
     }
 
     let end = first.now();
