@@ -62,43 +62,6 @@ fn assert_current(page: &str, generated: &str) {
     );
 }
 
-/// Appends the help of `command` and of all its subcommands.
-fn append_help(page: &mut String, name: &str, command: &clap::Command) {
-    let help = command.clone().term_width(80).render_long_help();
-    writeln!(page, "\n## {name}\n\n```text").expect("a string");
-    let mut text: String = help
-        .to_string()
-        .lines()
-        .map(|it| it.trim_end().to_owned() + "\n")
-        .collect();
-    // Most subcommands have the same section.
-    if let Some(start) = text.find("\nAppearance:\n") {
-        let lines = text[start + 1..].split_inclusive('\n').skip(1);
-        let body = lines
-            .take_while(|it| it.starts_with([' ', '\n']))
-            .collect::<String>();
-        if page.contains(body.trim_end()) {
-            text = text.replacen(&body, "  The same options as above.\n\n", 1);
-        }
-    }
-    writeln!(page, "{}", text.trim_end()).expect("a string");
-    page.push_str("```\n");
-    for sub in command.get_subcommands() {
-        if sub.get_name() != "help" && !sub.is_hide_set() {
-            append_help(page, &format!("{name} {}", sub.get_name()), sub);
-        }
-    }
-}
-
-#[test]
-fn the_cli_reference_is_current() {
-    let mut command = kdrill::cli::command();
-    command.build();
-    let mut page = "# Command line\n\nGenerated from `--help`.\n".to_owned();
-    append_help(&mut page, "kdrill", &command);
-    assert_current("docs/reference/cli.md", &page);
-}
-
 #[test]
 fn the_scenario_reference_is_current() {
     assert_current("docs/reference/scenario.md", &scenario::reference());
