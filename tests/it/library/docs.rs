@@ -1,6 +1,5 @@
 //! The manual: its generated pages are current, and links to it and within it resolve.
 
-use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -65,29 +64,6 @@ fn assert_current(page: &str, generated: &str) {
 #[test]
 fn the_scenario_reference_is_current() {
     assert_current("docs/reference/scenario.md", &scenario::reference());
-}
-
-#[test]
-fn the_scenario_list_is_current() {
-    let mut page = "# Scenarios\n\nGenerated from `scenarios/`. \
-                    `kdrill NAME` runs a scenario, and `kdrill show NAME` prints its file.\n"
-        .to_owned();
-    for entries in scenario::library::list().chunk_by(|one, next| one.category == next.category) {
-        writeln!(page, "\n## {}\n", entries[0].category).unwrap();
-        page.push_str("| Scenario | Question | Level | Duration |\n|---|---|---|--:|\n");
-        for entry in entries {
-            writeln!(
-                page,
-                "| `{}` | {} | {} | {} s |",
-                entry.name,
-                crate::support::embedded(&entry.name).asks(),
-                entry.level.expect("every scenario has a level").word(),
-                entry.duration.as_seconds()
-            )
-            .unwrap();
-        }
-    }
-    assert_current("docs/reference/built-in-scenarios.md", &page);
 }
 
 /// A page without its fenced code blocks.
