@@ -1,17 +1,15 @@
-//! Tests that the generated reference pages of metrics, events and warnings in `docs/reference` are
-//! current.
+//! Tests that the generated reference pages of events and warnings in `docs/reference` are current.
 
 use std::fs;
 use std::path::Path;
 
 use crate::insight::diagnosis::warning;
-use crate::insight::observation::{events, metrics};
+use crate::insight::observation::events;
 
 #[test]
 fn each_reference_page_is_current() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference");
     for (name, generated) in [
-        ("metrics.md", metrics::reference()),
         ("events.md", events::reference()),
         ("warnings.md", warning::reference()),
     ] {

@@ -18,8 +18,6 @@ pub(crate) mod subject;
 pub(crate) mod transactions;
 
 pub(crate) use listing::listing;
-#[cfg(test)]
-pub(crate) use listing::reference;
 pub use registry::Metric;
 pub use registry::cluster::PartitionMetric;
 pub(crate) use registry::cluster::{BrokerMetric, TopicMetric};

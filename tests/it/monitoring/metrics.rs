@@ -84,3 +84,16 @@ fn the_metrics_command_lists_templates_or_the_paths_of_a_scenario() {
     assert!(!listed.out.contains("msg_cnt"));
     sandbox.run("metrics zombi", 2).has("zombie");
 }
+
+/// A metric that Kafka lacks is named after its scope, and one of Kafka's after its JMX bean.
+#[test]
+fn the_metrics_command_prints_prometheus_names() {
+    let sandbox = Sandbox::of("release-0.1");
+    sandbox
+        .run("metrics", 0)
+        .has("Records accepted by send(). Prometheus: kdrill_ledger_records_sent")
+        .has("Prometheus: kafka_server_replicamanager_leadercount");
+    sandbox
+        .run("metrics zombie", 0)
+        .has("Prometheus: kdrill_txn_aborts");
+}

@@ -2,7 +2,7 @@
 //! Prometheus name.
 //!
 //! To add a metric, add an entry to a table in one of the submodules. Paths, wildcards,
-//! expectations, alerts, exports, `kdrill metrics` and the reference follow from it.
+//! expectations, alerts, exports and `kdrill metrics` follow from it.
 
 /// Declares a table of metrics whose readers take a `$view`. An entry is
 /// `NAME UNIT DESCRIPTION => READER;`, and `needs` with a [`Needs`] can follow its unit.
