@@ -99,22 +99,17 @@ impl WarningKind {
     }
 }
 
-/// The Markdown page that lists every warning.
+/// The Markdown page that lists every warning with its trigger.
 #[cfg(test)]
 pub(crate) fn reference() -> String {
-    let rows = WarningKind::VARIANTS.iter().map(|kind| {
-        let Definition {
-            trigger, remedies, ..
-        } = kind.definition();
-        let fix = crate::remedy::alternatives(remedies);
-        format!("| `{}` | {trigger} | {fix} |\n", kind.name())
-    });
+    let rows = WarningKind::VARIANTS
+        .iter()
+        .map(|kind| format!("| `{}` | {} |\n", kind.name(), kind.definition().trigger));
     format!(
         "# Warnings\n\n\
          kdrill checks these conditions once per simulated second. A warning is active while \
-         its condition holds,\nand stays in the report afterwards. There, its fix \
-         follows its cause; the table has the general ones.\n\n\
-         | Warning | Trigger | Fix |\n|---|---|---|\n{}",
+         its condition holds,\nand stays in the report afterwards, with a fix for its cause.\n\n\
+         | Warning | Trigger |\n|---|---|\n{}",
         rows.collect::<Vec<_>>().concat()
     )
 }

@@ -457,7 +457,8 @@ warnings! {
         check: Run(keys::repeated_records),
         summary: "applications sent a record twice",
         trigger: "A partition has two scripted records with the same key and value, from \
-            different producers or producer ids, and neither is aborted or open.",
+            different producers or producer ids, and neither is aborted or open. Only the \
+            first 256 offsets of a partition are searched.",
         remedies: [FenceInstances],
         total: OfRun,
     }
