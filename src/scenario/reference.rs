@@ -10,7 +10,8 @@ const INTRODUCTION: &str = r#"# Scenario reference
 
 A scenario is a TOML file. This page lists every key; [the guide](../tasks/write-a-scenario.md)
 has examples. `kdrill check FILE` validates a scenario, and `kdrill schema` prints a JSON Schema for
-editors. A required key may be inherited through `extends`.
+editors. A key is optional unless it is marked as required, and a required key may be inherited
+through `extends`.
 
 ## Value types
 
@@ -35,24 +36,85 @@ struct Section {
     spec: &'static TableSpec,
 }
 
+impl Section {
+    fn title(&self) -> String {
+        match self.path.as_str() {
+            "" => "Top-level keys".to_owned(),
+            _ if self.spec.name.starts_with('[') => format!("`{}`", self.spec.name),
+            path => format!("`{path}`"),
+        }
+    }
+
+    fn anchor(&self) -> String {
+        match self.path.as_str() {
+            "" => "top-level-keys".to_owned(),
+            path => path.replace('.', ""),
+        }
+    }
+
+    fn link(&self) -> String {
+        format!("[{}](#{})", self.title(), self.anchor())
+    }
+}
+
 /// The Markdown page that lists every key with its type, default and description.
 pub fn reference() -> String {
     let mut sections = Vec::new();
     collect("", &Kind::Table(&ROOT), &mut sections);
     let mut text = INTRODUCTION.to_owned();
-    for Section { path, spec } in &sections {
-        let level = if path.contains('.') { "###" } else { "##" };
-        let title = match path.as_str() {
-            "" => "Top-level keys".to_owned(),
-            _ if spec.name.starts_with('[') => format!("`{}`", spec.name),
-            _ => format!("`{path}`"),
+    for (index, section) in sections.iter().enumerate() {
+        let level = if section.path.contains('.') {
+            "###"
+        } else {
+            "##"
         };
+        let title = section.title();
         append(
             &mut text,
-            format_args!("\n{level} {title}\n\n{}.\n\n", spec.help),
+            format_args!("\n{level} {title}\n\n{}.\n\n", section.spec.help),
         );
-        text.push_str("| Key | Type | Default | Description |\n|---|---|---|---|\n");
-        text.extend(spec.fields.iter().map(|field| row(field, &sections)));
+        text.push_str(&keys(index, &sections));
+    }
+    text
+}
+
+/// The keys of one section. A key that an earlier section describes identically refers to that
+/// section, and the optional tables of the top level are only links.
+fn keys(index: usize, sections: &[Section]) -> String {
+    let mut text = "| Key | Type and default | Description |\n|---|---|---|\n".to_owned();
+    let mut shared: Vec<Vec<String>> = vec![Vec::new(); index];
+    let mut links = Vec::new();
+    for field in sections[index].spec.fields {
+        let own = row(field, sections);
+        let is_same = |other: &Field| other.name == field.name && row(other, sections) == own;
+        let home = sections[..index]
+            .iter()
+            .position(|it| it.spec.fields.iter().any(is_same));
+        match (home, field.kind, field.presence) {
+            (Some(home), ..) => shared[home].push(format!("`{}`", field.name)),
+            (None, Kind::Table(spec) | Kind::Tables(spec, _), Presence::Optional) if index == 0 => {
+                links.extend(section_of(spec, sections).map(Section::link));
+            }
+            _ => text.push_str(&own),
+        }
+    }
+
+    for (names, home) in shared.iter().zip(sections) {
+        if !names.is_empty() {
+            let names = names.join(", ");
+            append(
+                &mut text,
+                format_args!("| {names} | | See {} |\n", home.link()),
+            );
+        }
+    }
+    if !links.is_empty() {
+        let links: Vec<_> = links.iter().map(String::as_str).collect();
+        let links = listed(&links, "and");
+        append(
+            &mut text,
+            format_args!("\nThe optional tables are {links}.\n"),
+        );
     }
     text
 }
@@ -60,7 +122,7 @@ pub fn reference() -> String {
 /// Lists tables depth first, so that nested tables follow their parent.
 fn collect(path: &str, kind: &Kind, sections: &mut Vec<Section>) {
     match *kind {
-        Kind::Table(spec) | Kind::Tables(spec, _) if path_of(spec, sections).is_none() => {
+        Kind::Table(spec) | Kind::Tables(spec, _) if section_of(spec, sections).is_none() => {
             sections.push(Section {
                 path: path.to_owned(),
                 spec,
@@ -76,27 +138,26 @@ fn collect(path: &str, kind: &Kind, sections: &mut Vec<Section>) {
     }
 }
 
-fn path_of<'a>(spec: &TableSpec, sections: &'a [Section]) -> Option<&'a str> {
-    let section = sections.iter().find(|it| std::ptr::eq(it.spec, spec))?;
-    Some(&section.path)
+fn section_of<'a>(spec: &TableSpec, sections: &'a [Section]) -> Option<&'a Section> {
+    sections.iter().find(|it| std::ptr::eq(it.spec, spec))
 }
 
 fn row(field: &Field, sections: &[Section]) -> String {
     let default = match field.presence {
-        Presence::Required => "required".to_owned(),
-        Presence::Unless(other) => format!("required without `{other}`"),
-        Presence::Optional => "–".to_owned(),
+        Presence::Required => "; required".to_owned(),
+        Presence::Unless(other) => format!("; required without `{other}`"),
+        Presence::Optional => String::new(),
         Presence::Default(value) => {
             let is_bare = matches!(field.kind, Kind::Flag)
                 || value.parse::<u64>().is_ok()
                 || value.starts_with("{ ");
             let quote = if is_bare { "" } else { "\"" };
-            format!("`{quote}{value}{quote}`")
+            format!("; default `{quote}{value}{quote}`")
         }
     };
     let kind = type_name(&field.kind, sections);
     let help = field.help.replace('|', "\\|");
-    format!("| `{}` | {kind} | {default} | {help} |\n", field.name)
+    format!("| `{}` | {kind}{default} | {help} |\n", field.name)
 }
 
 fn type_name(kind: &Kind, sections: &[Section]) -> String {
@@ -105,7 +166,11 @@ fn type_name(kind: &Kind, sections: &[Section]) -> String {
 }
 
 fn alternatives(kind: &Kind, sections: &[Section]) -> Vec<String> {
-    let anchor = |spec| path_of(spec, sections).unwrap_or_default().replace('.', "");
+    let anchor = |spec| {
+        section_of(spec, sections)
+            .map(Section::anchor)
+            .unwrap_or_default()
+    };
     let name = match *kind {
         Kind::Outcome => {
             const KEYWORDS: Kind = Kind::Word(<RecordOutcome as strum::VariantNames>::VARIANTS);
@@ -149,11 +214,19 @@ fn alternatives(kind: &Kind, sections: &[Section]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     #[test]
+    fn a_key_of_several_tables_is_described_once() {
+        let page = super::reference();
+        assert_eq!(page.matches("| `config-file` | path |").count(), 1);
+        assert!(page.contains("`config-section` | | See [`[cluster]`](#cluster) |"));
+    }
+
+    #[test]
     fn every_link_leads_to_exactly_one_heading() {
         let page = super::reference();
         let headings = page.lines().filter(|line| line.starts_with('#'));
         let anchors: Vec<_> = headings
-            .map(|line| line.replace(['#', ' ', '`', '[', ']', '.'], ""))
+            .map(|line| line.replace(['#', '`', '[', ']', '.'], ""))
+            .map(|title| title.trim().to_lowercase().replace(' ', "-"))
             .collect();
         assert!(page.contains("](#producerloadkeysalt)"));
         for link in page.split("](#").skip(1) {
