@@ -85,6 +85,7 @@ fn every_embedded_scenario_loads_under_a_name_of_its_own() {
         let loaded = open(Source::Embedded(name.clone()), &Overrides::default());
         let scenario = loaded.unwrap_or_else(|problems| panic!("{name}: {problems}"));
         assert!(scenario.question.contains('?'), "{name} asks no question");
+        assert!(scenario.level.is_some(), "{name} has no level");
     }
     let missing = library::find("full-bufer").unwrap_err();
     assert_eq!(missing.nearest.as_deref(), Some("full-buffer"));
