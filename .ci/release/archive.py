@@ -98,7 +98,7 @@ def fill(folder: Path, binary: Path, notices: str) -> None:
     for name in ["docs", "monitoring", "recipes"]:
         shutil.copytree(ROOT / name, folder / name)
     (folder / "conformance").mkdir()
-    for name in ["CONTRIBUTING.md", "conformance/README.md"]:
+    for name in ["CONTRIBUTING.md", "conformance/README.md", "conformance/results.md"]:
         shutil.copy(ROOT / name, folder / name)
     (folder / "THIRD-PARTY-LICENSES.txt").write_text(notices, encoding="utf-8")
     for shell, name in COMPLETIONS.items():

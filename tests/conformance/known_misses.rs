@@ -1,4 +1,4 @@
-//! The conformance values known to be outside their tolerance. `docs/reference/conformance.md`
+//! The conformance values known to be outside their tolerance. `conformance/results.md`
 //! publishes each one, which also pins it: the page goes stale if the simulated value changes. The
 //! other values of a case must still agree.
 

@@ -3,8 +3,8 @@
 //!
 //! `conformance/run` records them into `tests/golden/real`. Every recorded case is either compared
 //! here or listed in [`not_yet_modelled::NOT_YET_MODELLED`], where it may stay only while it has no
-//! passing comparison. The table of `docs/reference/conformance.md` is generated from the same
-//! comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` rewrites it.
+//! passing comparison. The tables of `conformance/results.md` are generated from the same
+//! comparisons: `KDRILL_UPDATE=1 cargo test --test conformance` rewrites them.
 
 mod acks_matrix;
 mod acls_tool;

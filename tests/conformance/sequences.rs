@@ -39,8 +39,8 @@ pub fn compare() -> Vec<Comparison> {
     golden.cases.iter().map(compare).collect()
 }
 
-/// The section of `docs/reference/conformance.md` on the sequences that the model had not seen.
-pub fn first_try() -> String {
+/// The paragraph of `docs/dev/holdouts.md` on the sequences that the model had not seen.
+pub fn holdouts() -> String {
     let mut recordings = golden::of(PROBE).cases;
     recordings.retain(|name, _| name.starts_with(HOLDOUT));
     let mut misses = String::new();
@@ -52,10 +52,8 @@ pub fn first_try() -> String {
         }
     }
     format!(
-        "## Operator sequences\n\n\
-         These are [generated faults and commands](../../conformance/README.md#operator-sequences), of at\n\
-         least eight steps each, played on real Kafka. Of {} sequences that were drawn after the model\n\
-         was corrected, {agreed} agreed at every step at the first try.\n{}",
+        "\nOf {} [operator sequences](../../conformance/README.md#operator-sequences) that the model was not fitted to,\n\
+         {agreed} agreed at every step.\n{}",
         recordings.len(),
         if misses.is_empty() {
             misses
