@@ -34,8 +34,6 @@ pub(super) struct Table {
 pub(super) struct Row {
     pub(super) mechanism: String,
     level: Option<Level>,
-    #[cfg_attr(not(test), expect(dead_code, reason = "only the page has notes"))]
-    notes: Option<String>,
     pub(super) difference: Option<String>,
     #[serde(default)]
     pub(super) panes: Vec<PaneName>,
@@ -51,9 +49,6 @@ pub(super) enum Level {
     Approximated,
     #[serde(rename = "absent")]
     Absent,
-    #[serde(rename = "kdrill only")]
-    #[strum(serialize = "kdrill only")]
-    KdrillOnly,
 }
 
 #[derive(Deserialize)]
@@ -101,21 +96,25 @@ mod tests {
 
     use super::*;
 
-    const HEADER: &str = "| Mechanism | Fidelity | Notes | Difference |";
+    const HEADER: &str = "| Mechanism | How kdrill differs |";
 
+    /// The end of a section: the table of differences, and the lists of the other mechanisms.
     fn markdown(table: &Table) -> String {
-        let cell =
-            |text: &Option<String>| text.as_ref().map_or(String::new(), |it| format!(" {it}"));
-        let rows = table.rows.iter().map(|row| {
-            let notes = cell(&row.notes);
-            let difference = cell(&row.difference);
-            format!(
-                "| {} | {} |{notes} |{difference} |\n",
-                row.mechanism,
-                row.level()
-            )
-        });
-        format!("{HEADER}\n|---|---|---|---|\n{}", rows.collect::<String>())
+        let mut lines = vec![HEADER.to_owned(), "|---|---|".to_owned()];
+        for row in &table.rows {
+            if let Some(difference) = &row.difference {
+                lines.push(format!("| {} | {difference} |", row.mechanism));
+            }
+        }
+
+        for (level, title) in [(Level::Exact, "Exact"), (Level::Absent, "Absent")] {
+            if table.rows.iter().any(|row| row.level() == level) {
+                lines.push(format!("\n{title}:\n"));
+            }
+            let rows = table.rows.iter().filter(|row| row.level() == level);
+            lines.extend(rows.map(|row| format!("- {}", row.mechanism)));
+        }
+        lines.join("\n") + "\n\n"
     }
 
     #[test]
@@ -135,7 +134,7 @@ mod tests {
                 let table = tables.next().expect("a [[table]] for each in the page");
                 assert_eq!(table.heading, heading);
                 generated.push_str(&markdown(table));
-                while lines.next_if(|it| it.starts_with('|')).is_some() {}
+                while lines.next_if(|it| !it.starts_with('#')).is_some() {}
             } else {
                 generated.extend([line, "\n"]);
             }
@@ -154,7 +153,7 @@ mod tests {
     fn a_row_is_approximated_if_it_has_a_difference_and_exact_otherwise() {
         let level = |keys| toml::from_str::<Row>(&format!("mechanism = 'm'\n{keys}")).ok();
         let level = |keys| level(keys).map(|row| row.level());
-        assert_eq!(level("notes = 'n'"), Some(Level::Exact));
+        assert_eq!(level(""), Some(Level::Exact));
         assert_eq!(level("difference = 'd'"), Some(Level::Approximated));
         assert_eq!(level("level = 'exact'\ndifference = 'd'"), None);
         assert_eq!(level("level = 'approximated'"), None);
