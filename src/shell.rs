@@ -3,6 +3,9 @@
 //!
 //! It starts no process, opens no socket and writes no file. Only [`files`] reads real files.
 //! Anything unsupported is an error, never empty output.
+//!
+//! A new command declares its `Options`. A wrapper starts its command through `process.rs`, which
+//! decides what that inherits.
 
 mod absent;
 mod builtins;

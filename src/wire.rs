@@ -4,6 +4,9 @@
 //! A thread reads and writes the sockets. The owner of the [`Session`] calls [`Server::serve_for`],
 //! which advances the run with the wall clock, turns each frame into a request to the engine, and
 //! writes the response once the engine has delivered it.
+//!
+//! A frame holds part of its connection's buffer until its response is written, which is how a
+//! stalled broker stops reading.
 
 #![expect(clippy::disallowed_methods, reason = "real clients live in real time")]
 #![expect(

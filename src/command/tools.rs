@@ -3,6 +3,9 @@
 //!
 //! To add a tool, write its module and register it in [`Tool`]. A read-only tool resolves to a
 //! [`query::Query`]. A tool that changes state resolves to steps, with `Resolver::change`.
+//!
+//! `features.rs` is the smallest example of a tool. Return `Problem::unsupported` for what is not
+//! simulated.
 
 pub(crate) mod acls;
 mod api_versions;

@@ -4,6 +4,9 @@
 //! Invariants:
 //! - A replay runs in a session of its own and never changes the run that it explains.
 //! - Which replays run, and how far, depends only on counts of events, never on time or cores.
+//!
+//! A harmful deploy is also replayed as a plain restart. If the restart alone does the harm, no
+//! rollback is proposed.
 
 pub(crate) mod actions;
 pub(crate) mod attempt;

@@ -181,7 +181,8 @@ pub(super) struct Cause {
     /// Texts that replace `fix` and `set`, by platform id.
     #[serde(default)]
     pub(super) fixes: toml::Table,
-    /// If not empty, the cause is listed only if one of these platforms is recognized.
+    /// If not empty, the cause is listed only if one of these platforms is recognized. For a
+    /// symptom without a known client, it is listed last.
     #[serde(default)]
     pub(super) only: Vec<String>,
     /// Whether it is listed only if something speaks for it, because its messages identify it.

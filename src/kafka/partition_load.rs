@@ -5,6 +5,9 @@
 //!
 //! Source: `BuiltInPartitioner.nextPartition`, `updatePartitionLoadStats`,
 //! `RecordAccumulator.partitionReady`; racks: KIP-1123, read in the 4.4.0 client.
+//!
+//! Like the Java client, a rack-aware producer does not weight partitions by queue length until it
+//! has also sent to the partitions in other racks.
 
 /// Whether a partition has a leader, and whether that is in the client's rack.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,7 @@
 //! The debrief at the end of a rehearsal: its verdict, score, summary and timeline, beside other
 //! runs and what it left behind. Its JSON is derived from [`Debrief`].
+//!
+//! A new field of `Debrief` is filled in `Debrief::of` and shown in `debrief/text.rs`.
 
 mod actions;
 pub(crate) mod comparison;

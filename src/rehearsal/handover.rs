@@ -5,6 +5,10 @@
 //! - A command has one row, and is charged once, for the worst thing that it did.
 //! - All disruptions together are charged once, as an outage if they caused one.
 //! - Inspections and escalations add no cost here.
+//!
+//! For a new property, `state.rs` reads its value and names its owner, `effects.rs` gives the
+//! command's effect, and `wording.rs` describes it and writes the undo command. `survey.rs` and
+//! `rows.rs` may need a special case.
 
 mod effects;
 mod harm;

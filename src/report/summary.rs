@@ -1,6 +1,8 @@
 //! The summary that opens every report: the same rows in the same order, each with its mark.
 //!
 //! Invariant: a rule can mark a row or add a clause to it, and never removes a figure.
+//!
+//! A new measure needs a `Measure`, its value in `RunSummary`, and an entry in `RowKind::measures`.
 
 mod clients;
 mod cluster;

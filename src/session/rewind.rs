@@ -1,4 +1,7 @@
 //! Rewinds and seeks in a session, by restoring a snapshot and replaying the command journal.
+//!
+//! Snapshots share the data that can no longer change: series, heat map columns, and the packed
+//! backlog of a replica that is down.
 
 use crate::rehearsal::Mode;
 use crate::sim::time::{SimSpan, SimTime};

@@ -8,6 +8,9 @@
 //!
 //! Source: `ClassicKafkaConsumer`, `AbstractCoordinator`, `ConsumerCoordinator`, `AbstractFetch`,
 //! `OffsetFetcher`. The classic protocol only; fetching from followers is absent.
+//!
+//! Each of the two messages between a `source` load's consumer and producer takes 1 µs in the event
+//! queue, which limits how far that producer runs ahead.
 
 mod application;
 mod assignor;

@@ -5,6 +5,9 @@
 //!
 //! A producer may run ahead of the global clock, because appending and draining affect nothing else
 //! until a request reaches a broker. The engine sets the limit.
+//!
+//! A latency percentile finds the ages of a long backlog's records through an exact index, because
+//! rounding them into groups could change the verdict of a limit.
 
 mod api;
 mod application;

@@ -1,4 +1,7 @@
 //! The simulated Kafka protocol: requests, responses and metadata between clients and brokers.
+//!
+//! Client and cluster both hold a request, because a broker can append it after the client has
+//! given up.
 
 pub(super) mod consumer;
 pub(super) mod external;

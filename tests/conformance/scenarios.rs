@@ -117,7 +117,8 @@ pub fn holdouts() -> String {
 /// in the first run of `stall-full-buffer-java`.
 fn stall_latencies(recordings: &BTreeMap<String, Value>) -> String {
     let mut text = String::from(
-        "\nThe saved predictions of the p99 latency in a stall compare with the latest real run as follows:\n\n\
+        "\nThe saved predictions of the p99 latency in a stall compare with the latest real run. A run is\n\
+         repeated if the player distorted it, which applies to `stall-full-buffer-java`.\n\n\
          | Scenario | Predicted, ms | Recorded, ms | Difference |\n|---|---:|---:|---:|\n",
     );
     for name in files_in("stalls").into_keys() {

@@ -2,6 +2,9 @@
 //! `docs/reference/rules.md` states the rule for users.
 //!
 //! Sizes count in seconds of the backlog's own traffic, so the rule does not depend on the rate.
+//!
+//! A backlog that has risen and drained before counts as rising only in a window twice as long as
+//! that cycle.
 
 mod keys;
 pub(crate) mod recorder;

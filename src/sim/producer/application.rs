@@ -2,6 +2,8 @@
 //!
 //! Generated loads append in a fast loop while only the open batch is affected. Everything else is
 //! simulated one call at a time, in `call`.
+//!
+//! The application is generic over `Dialect`, so each client gets its own compiled hot loop.
 
 mod blocking;
 mod call;

@@ -60,7 +60,6 @@ pub(super) enum Plot {
 }
 
 #[derive(Debug)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Lane {
     /// It identifies the lane in another run.
     pub(super) label: String,
@@ -68,9 +67,7 @@ pub(super) struct Lane {
     pub(super) text: Vec<Line<'static>>,
     /// Replaces a text of several lines in a lane of one row.
     pub(super) brief: Option<Line<'static>>,
-    /// Whether `brief` has replaced the text.
-    pub(super) is_abridged: bool,
-    /// What `brief` stands for, in forms for a border from the longest to the shortest.
+    /// What `brief` stands for once it has replaced the text, in ever shorter forms for a border.
     pub(super) in_full: Vec<Line<'static>>,
     /// Whether the text is a list, which begins in the first row.
     pub(super) is_list: bool,
@@ -94,7 +91,6 @@ impl Lane {
             label: label.into(),
             text,
             brief: None,
-            is_abridged: false,
             in_full: Vec::new(),
             is_list: false,
             result: None,
@@ -215,7 +211,8 @@ impl<'a> LanePane<'a> {
         for lane in &mut content.all {
             if let Some(brief) = lane.brief.take_if(|_| lane.text.len() > lane.height.into()) {
                 lane.text = vec![brief];
-                lane.is_abridged = true;
+            } else {
+                lane.in_full.clear();
             }
         }
         Self {

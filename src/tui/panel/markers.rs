@@ -9,31 +9,12 @@ use crate::kafka::transaction::{TransactionState, TransactionVersion};
 use crate::sim::config::{ClientConfig, Config};
 use crate::sim::view::TransactionView;
 use crate::tui::scene::Scene;
-use crate::tui::style::theme::Theme;
-
-/// The text shown if no producer is transactional.
-const NONE: &str = "no transactional producers";
 
 fn transactions(scene: &Scene<'_>) -> Vec<TransactionView> {
-    if !scene.config().is_transactional() {
-        return Vec::new();
-    }
     let mut transactions = scene.session.simulation().transactions();
     // Shorter ids first: `fares-2` comes before `fares-10`.
     transactions.stable_sort_by_key(|view| view.transactional_id.len());
     transactions
-}
-
-/// How many transactions are open, and how many are hanging unless that is a secret.
-fn counts(scene: &Scene<'_>, transactions: &[TransactionView]) -> (usize, usize) {
-    if !scene.config().is_transactional() {
-        return (0, 0);
-    }
-    let open = transactions
-        .iter()
-        .filter(|view| view.state.prepared().is_some() || view.state == TransactionState::Ongoing);
-    let hanging = (!scene.is_secret()).then(|| scene.session.simulation().hanging_transactions());
-    (open.count(), hanging.unwrap_or(0))
 }
 
 /// Whether every transactional producer uses version 1, which bumps no epoch at a commit.
@@ -48,18 +29,22 @@ fn uses_version_1(config: &Config) -> bool {
     })
 }
 
-fn title(theme: &Theme, counts: Option<(usize, usize)>) -> Line<'static> {
-    let styles = theme.styles;
-    let Some((open, hanging)) = counts else {
-        return Line::from(Span::styled("none", styles.text.dim));
-    };
-    let open = match open {
-        0 => Span::styled("none open", styles.text.dim),
-        open => Span::styled(format!("{open} open"), styles.text.plain),
-    };
-    let hanging = (hanging > 0).then(|| {
-        let text = format!(", {hanging} hanging");
-        Span::styled(text, styles.tone.warn)
+/// How many transactions are open, and how many are hanging unless that is a secret.
+fn title(scene: &Scene<'_>, transactions: &[TransactionView]) -> Line<'static> {
+    let theme = scene.theme();
+    let open = transactions
+        .iter()
+        .filter(|view| view.state.prepared().is_some() || view.state == TransactionState::Ongoing);
+    let mut title = Line::from(match open.count() {
+        0 => theme.dim("none open"),
+        open => theme.plain(format!("{open} open")),
     });
-    [Some(open), hanging].into_iter().flatten().collect()
+    let hanging = scene.session.simulation().hanging_transactions();
+    if hanging > 0 && !scene.is_secret() {
+        title.push_span(Span::styled(
+            format!(", {hanging} hanging"),
+            theme.styles.tone.warn,
+        ));
+    }
+    title
 }

@@ -2,6 +2,9 @@
 //!
 //! A combination applies only if its solution wins, an operator can notice the twist, and what the
 //! debrief says about the twist was seen in a run.
+//!
+//! The time of the page is not known in advance, so the variant is first run until it pages, and
+//! then written again with that time.
 
 use super::super::opening::Opening;
 use super::{

@@ -1,4 +1,7 @@
 //! Chooses, from a healthy run, the topic that a fault aims at and the progress that starts it.
+//!
+//! The batch that fires the trigger supplies the names for the fault's placeholders, because
+//! partitions and transactional ids differ between runs.
 
 use std::cmp::Reverse;
 

@@ -1,4 +1,7 @@
 //! The table of all warnings, in display order: each one's check, summary, trigger and remedies.
+//!
+//! A condition, such as a `Check::ProducerCondition`, also joins `why` chains; list one that makes
+//! records late in `condition::holding_up` or `condition::overloading`.
 
 use super::kind::Check::{
     Broker, BrokerCondition, Group, GroupCondition, Producer, ProducerCondition, Run, Topic,

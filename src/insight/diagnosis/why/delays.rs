@@ -1,4 +1,7 @@
 //! Attributes a producer's delays and unsent records to their causes while they occur.
+//!
+//! The records that each cause made late or kept from being sent are estimated by inspecting each
+//! affected producer about once a second, and less often with many producers.
 
 use super::evidence::Evidence;
 use super::{Cause, Context, Effect, Explanation, Link, Mechanism, own_waiting};

@@ -1,4 +1,7 @@
 //! Forecasts when each broker's disk is full, from its topics' recent traffic and their retention.
+//!
+//! After two repeating bursts, the forecast uses the mean rate over whole cycles. Real clients are
+//! assumed to keep their present rate.
 
 use super::{Hazard, Threat};
 use crate::compact::{Sort, SortedMap};

@@ -12,7 +12,8 @@ use crate::sim::runtime::event::Event;
 use crate::sim::runtime::queue::Rank;
 use crate::sim::time::SimSpan;
 
-/// Heap that one `ProducerStateEntry` retains. Calibrated with the `threads` probe.
+/// Heap that one `ProducerStateEntry` retains. In the `threads` probe, a real broker used 270
+/// bytes with one batch per producer id, and 414 with five.
 const PRODUCER_ID_BYTES: u64 = 270;
 const PRESSURE_FROM: f64 = 0.9;
 /// The share of each second spent in pauses just before the heap runs out.

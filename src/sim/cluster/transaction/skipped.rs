@@ -3,6 +3,11 @@
 //!
 //! Source: `TransactionMarkerChannelManager.addTxnMarkersToBrokerQueue`, which runs for the first
 //! attempt, for each retry and after a coordinator has loaded its log.
+//!
+//! Recordings show that Kafka 4.3.1 and 4.4.0 skip the marker, and that 3.9.1, 4.0.2, 4.1.2 and
+//! 4.2.1 wait. A dead broker counts as leader until it is fenced. A partition that misses a
+//! timeout's ABORT marker does not learn the new epoch, so it accepts further batches. The ledger
+//! counts the records as present.
 
 use std::sync::Arc;
 

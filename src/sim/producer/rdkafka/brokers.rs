@@ -3,6 +3,8 @@
 //!
 //! Source: `rd_kafka_broker_any_usable`, `rd_kafka_broker_any_up`, `rd_kafka_connect_any`,
 //! `rd_kafka_broker_decommission`, `rd_kafka_broker_set_state`, `rd_kafka_rebootstrap_tmr_cb`.
+//!
+//! librdkafka has not logged its hint about `security.protocol` since 2.11.1.
 
 use crate::kafka::settings::RecoveryStrategy;
 use crate::sim::fact::log_event::RdkafkaEvent;

@@ -244,7 +244,7 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) -> Opt
     pane.draw(area, buffer);
 
     let mut lanes = pane.content.all.into_iter();
-    let forms = lanes.find(|it| it.is_outcome && it.is_abridged)?.in_full;
+    let forms = lanes.find(|it| it.is_outcome)?.in_full;
     if forms.first()?.width() <= split(area)[0].width.into() {
         return None;
     }

@@ -23,7 +23,6 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 
-use super::NONE;
 use crate::command::screen::pane::Pane;
 use crate::compact::SortedSet;
 use crate::insight::observation::transaction_history::LANES_MAX;
@@ -227,9 +226,7 @@ impl<'a> Timeline<'a> {
 
 impl Panel for Timeline<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let is_transactional = self.scene.config().is_transactional();
-        let counts = is_transactional.then(|| super::counts(self.scene, &self.transactions));
-        let mut title = super::title(self.scene.theme(), counts);
+        let mut title = super::title(self.scene, &self.transactions);
         let mut brokers = self.scene.config().brokers.iter();
         let version = self.scene.theme().dim(
             if self.scene.is_secret()
@@ -241,7 +238,7 @@ impl Panel for Timeline<'_> {
             },
         );
         let fits = title.width() + version.width() <= width.into();
-        if is_transactional && fits && super::uses_version_1(self.scene.config()) {
+        if fits && super::uses_version_1(self.scene.config()) {
             title.spans.insert(0, version);
         }
         title
@@ -267,7 +264,6 @@ impl Panel for Timeline<'_> {
         let ellipsis = theme.glyphs.ellipsis;
         if self.rows.is_empty() || area.is_empty() {
             let note = match scene.filter(Pane::Markers) {
-                _ if !scene.config().is_transactional() => NONE,
                 Some(_) => "no lane matches the filter",
                 None => "no transactions yet",
             };

@@ -1,5 +1,8 @@
 //! Chooses the columns of the load pane's tables, from the scenario, the pane's width and the sort
 //! order. The state of the run has no say, so no column comes or goes.
+//!
+//! A new column is a `Field` variant with its heading and width; request and fill it in `table.rs`
+//! or `by_topic.rs`.
 
 use super::compares_bytes;
 use crate::command::screen::pane::Pane;

@@ -72,6 +72,7 @@ fn the_captions_of_the_first_run_are_the_rows_of_the_report_and_nothing_else() {
                   { at = '12s', do = 'broker start 2', note = 'Back on' }";
     let paused = "scenario.duration = '60s'
         timeline = [{ at = '15s', do = 'consumer pause g --for 25s' }]";
+    let time = regex::Regex::new(r"(?:^| )\d+\.\ds ").unwrap();
     for text in [
         OUTAGE.to_owned(),
         OUTAGE.replace("{ at = '10s', do = 'broker kill 2 --for 15s' }", action),
@@ -88,7 +89,6 @@ fn the_captions_of_the_first_run_are_the_rows_of_the_report_and_nothing_else() {
         assert!(all.len() - told.len() <= 3, "{all:#?}");
 
         let told = told.join(" ");
-        let time = regex::Regex::new(r"(?:^| )\d+\.\ds ").unwrap();
         let told: Vec<_> = time.split(&told).skip(1).collect();
         assert!(rows.len() > 1 && rows.len() == told.len(), "{told:#?}");
         for (row, caption) in rows.iter().zip(told) {

@@ -1,4 +1,10 @@
 //! The metric registry's table for consumer groups, such as lag and members.
+//!
+//! `kdrill-source-reprocessed` and `kdrill-source-duplicates` count offsets below the highest one
+//! already read or sent, so new records at truncated offsets count too. A resent record counts even
+//! if its first copy never left the client. The coordinator's decision says whether a transaction
+//! was aborted, even if a marker was skipped. The ledger and `no = ["duplicate"]` treat each send
+//! as a new record.
 
 use super::{rate, value};
 use crate::insight::observation::metrics::reading::Reading;

@@ -16,7 +16,7 @@ use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space, marked};
 use crate::tui::panel::list;
-use crate::tui::panel::markers::{counts, title, transactions};
+use crate::tui::panel::markers::{title, transactions};
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
@@ -93,7 +93,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     }
     lanes.extend(wait);
 
-    let mut state = title(theme, Some(counts(scene, &transactions)));
+    let mut state = title(scene, &transactions);
     if rows.len() > space.rows.into() {
         state.push_span(theme.dim(format!(", {} of {} lanes", space.rows, rows.len())));
     }

@@ -30,20 +30,11 @@ const AFTER_COMMIT: SimSpan = SimSpan::from_seconds(2);
 /// A routine transaction ends within this of its planned length.
 const OVERDUE: SimSpan = SimSpan::from_millis(500);
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Subject<'a> {
     Producer(ProducerIndex),
     Coordinator(&'a str),
     Partition(TopicPartition),
-}
-
-impl Subject<'_> {
-    const fn partition(self) -> Option<TopicPartition> {
-        match self {
-            Self::Partition(it) => Some(it),
-            _ => None,
-        }
-    }
 }
 
 #[derive(Debug)]
@@ -95,10 +86,14 @@ pub(super) fn arrange<'a>(
     groups: [Vec<Row<'a>>; 3],
     page: usize,
 ) -> Vec<Row<'a>> {
-    let stalled = groups[2]
-        .iter()
-        .filter(|row| row.lane.is(Activity::Stalled));
-    let stalled: Vec<_> = stalled.map(|row| row.subject.partition()).collect();
+    let lanes = scene
+        .session
+        .insight()
+        .transaction_history()
+        .partitions
+        .iter();
+    let stalled = lanes.filter(|(_, lane)| lane.is(Activity::Stalled));
+    let stalled: Vec<_> = stalled.map(|(&it, _)| Subject::Partition(it)).collect();
     let stalled = scene.settled(Part::Order(Pane::Markers, groups[2].len()), stalled);
     let overflows = groups.iter().map(Vec::len).sum::<usize>() > page;
     let mut ranked = Vec::new();
@@ -119,7 +114,7 @@ pub(super) fn arrange<'a>(
                         .runs(Activity::Idle)
                         .first()
                         .is_some_and(|run| run.from.as_seconds() >= 1.0);
-                Reverse((stalled.contains(&row.subject.partition()), seen, is_late))
+                Reverse((stalled.iter().any(|it| *it == row.subject), seen, is_late))
             });
         }
         ranked.extend(

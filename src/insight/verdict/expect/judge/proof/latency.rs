@@ -1,5 +1,8 @@
 //! An upper limit on a producer's latency is unproved if the records that were not delivered could
 //! break it. A p99 allows 1% of the records to be slow, failed, refused or unsent, all together.
+//!
+//! A limit on one of the client's own queue-time metrics is conclusive only if half of the recent
+//! records were measured. Records that were never sent do not affect a limit on request metrics.
 
 use crate::insight::observation::metrics::Metric;
 use crate::insight::observation::metrics::latency::by_record::RecordLatencies;
