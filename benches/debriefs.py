@@ -4,6 +4,8 @@
     benches/debriefs.py target/release/kdrill --baseline /path/to/old/kdrill
 
 Each game is played with its reference solution, after a restart that is not needed.
+
+A debrief replays the rehearsal about twice for each action.
 """
 
 import argparse

@@ -5,6 +5,9 @@
 
 Each game starts in a pseudo-terminal. The builds alternate, and the median of each is
 reported. Times are wall-clock seconds, so use an idle machine. Linux only.
+
+On the medium fleet the page takes 9 to 12 s with a focus, and about 40 times the CPU
+time with `--exact`.
 """
 
 import argparse

@@ -6,6 +6,11 @@
 A figure passes if it is within 10% of the exact run, or within the exact runs' range
 over five seeds. Times also pass within one sample. The other four seeds run only when
 they are needed. `fleet.py` measures the speed.
+
+The largest errors of a focused run, against the range of five exact seeds: with a slow
+disk, 5,857 failed records against 3,533 to 5,092, because they wait close to their
+timeout; with a saturated interface, 7,140 against 10,285 to 11,684; and with a full
+disk, 1.7 s until send() blocks against 0.7 to 1.0 s.
 """
 
 import argparse

@@ -4,6 +4,12 @@
     benches/incidents.py target/release/kdrill --baseline /path/to/old/kdrill
 
 The builds alternate, and the median of each is reported. Linux only.
+
+The time to sample metrics or draw a frame depends on how many partitions have records
+waiting, not on the number of records. The exception is the latency by record, which
+reads each entry of a short queue and each librdkafka request in flight. With 1,500
+partitions, a frame with that latency takes about four times as long for a backlog of 1
+GiB as for 32 MiB.
 """
 
 import argparse

@@ -6,6 +6,9 @@
 Reports its CPU time against the run without replays, and its peak memory. It then
 runs the proposed fix exactly, and compares its missed and late records with those
 that the report gave. Linux only.
+
+Smaller scenarios get no coarse copy, and nearly all the time of their replays is the
+engine's.
 """
 
 import argparse

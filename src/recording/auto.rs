@@ -10,6 +10,7 @@ use super::script::Action;
 use super::spec::{RecordingSpec, Wishes};
 use super::storyboard::{self, Stop, Storyboard};
 use super::window;
+use crate::compact::SortedMap;
 use crate::experiment::effects;
 use crate::experiment::replay::findings::Findings;
 use crate::insight::comparison::Measure;
@@ -236,6 +237,7 @@ impl Second {
 
         // The first run of a lesson about a fix takes the place of its own state before.
         run.session.set_before(None);
+        demo.differences = Some(SortedMap::new());
         run.send(FrontEndMsg::Demo(Box::new(demo.clone())));
         self.played.set_before(Some(first));
         let scene = Scene::new(&run.model, &self.played).beside(None);

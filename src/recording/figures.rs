@@ -10,6 +10,8 @@ use crate::tui::scene::Scene;
 
 /// Any change of timing can alter a figure by up to this factor.
 const CHANCE: f64 = 1.1;
+/// A backlog of fewer seconds of its traffic is too flat to see.
+const BEHIND_MIN: f64 = 1.0;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
@@ -72,7 +74,7 @@ impl Figures {
             figure(
                 Kind::Unread,
                 history.most_unread.value,
-                has_impact(&history.unread),
+                has_impact(&history.unread) && BEHIND_MIN <= history.unread.series.total().max,
             ),
         ];
         Self(counts.chain(peaks).collect())

@@ -33,14 +33,8 @@ pub(super) struct Change {
     pub(super) second_run: &'static str,
     /// The index of the lesson's measure that a suggestion promises to change.
     pub(super) promised: Option<usize>,
-    /// Its settings, with their old and new values.
-    transitions: String,
-    /// What to do, if its settings are the simulation's and not Kafka's; otherwise empty.
-    advice: String,
-    /// The sentences on what it gives up, such as a guarantee or the order of a key; may be empty.
-    risk: String,
-    /// What a lesson calls it.
-    suggestion: Option<String>,
+    /// What it is and what it gives up, for the last frame.
+    summary: String,
 }
 
 impl Wanted {
@@ -161,48 +155,37 @@ impl Change {
         let suggestion = fix.suggestion.as_ref();
 
         let steps: Vec<_> = fix.remedies.iter().map(|it| it.step()).collect();
-        let advice = match suggestion {
-            Some(it) => format!("{}.", it.say.trim_end_matches('.')),
-            None => steps.join(" "),
+        let advice = suggestion.map_or_else(|| steps.join(" "), |it| it.say.clone());
+        let advice = advice.trim_end_matches('.');
+        let again = format!("The same run again, with {transitions}.");
+        let caption = if advice.is_empty() || CAPTION_CHARS_MAX < advice.len() + again.len() {
+            again
+        } else {
+            format!("{label}: {advice}. {again}")
         };
-        let caption = format!("The same run again, with {transitions}.");
 
+        // Kafka's own settings speak for themselves, unlike those of the simulation.
+        let is_plain = suggestion.is_none() && fix.has_real_values() && !fix.has_table();
+        let what = if is_plain || advice.is_empty() {
+            format!("{label}: {transitions}.")
+        } else {
+            format!("{label}: {advice} ({transitions}).")
+        };
+        let summary = fix.prices().fold(what, |all, it| format!("{all} {it}"));
         Ok(Self {
             session,
-            caption: format!("{label}: {}", with_advice(&advice, caption)),
-            advice: if fix.has_real_values() && !fix.has_table() {
-                String::new()
-            } else {
-                advice
-            },
-            risk: fix.prices().collect::<Vec<_>>().join(" "),
+            caption,
             second_run,
             promised: suggestion.map(|it| it.promise.measure),
-            transitions,
-            suggestion: suggestion.map(|it| it.say.trim_end_matches('.').to_owned()),
+            summary,
         })
     }
 
     /// The last caption, with the figures that the change has altered on its last line.
     pub(super) fn closing(&self, changes: Option<&str>) -> String {
-        let transitions = &self.transitions;
-        let caption = if let Some(suggestion) = &self.suggestion {
-            format!("{suggestion} ({transitions}).")
-        } else {
-            let caption = format!("{} With {transitions}:", self.risk);
-            with_advice(&self.advice, caption.trim_start().to_owned())
-        };
         let changes = changes.unwrap_or("Records fare much the same.");
-        format!("{caption}\n{changes}")
+        format!("{}\n{changes}", self.summary)
     }
-}
-
-/// A caption after the advice, if there is room for both.
-fn with_advice(advice: &str, caption: String) -> String {
-    if advice.is_empty() || CAPTION_CHARS_MAX < advice.len() + caption.len() {
-        return caption;
-    }
-    format!("{advice} {caption}")
 }
 
 /// An error that lists the other ways to name a change.

@@ -293,11 +293,16 @@ impl<'a> Story<'a> {
         let mut periods = self.run.insight().trouble_of(victim).iter();
         let period = periods.find(|it| self.began() <= it.from)?;
         let name = names::group(self.run.simulation().config(), group);
-        Some(Row::new(
-            period.from,
-            Kind::Step,
-            &format!("`{name}` falls behind"),
-        ))
+        let mut mechanisms = self.cause.mechanisms();
+        let is_skew = |it| matches!(it, Mechanism::Condition(WarningKind::SkewedPartitions, _));
+        Some(Row {
+            sequel: if mechanisms.any(is_skew) {
+                ", because one consumer has to read the whole hot partition"
+            } else {
+                ""
+            },
+            ..Row::new(period.from, Kind::Step, &format!("`{name}` falls behind"))
+        })
     }
 
     /// When a victim's buffer was first full, if the problem has filled it.
@@ -471,8 +476,10 @@ impl<'a> Story<'a> {
             .unwrap_or(self.onset());
 
         let mut steps = self.run.load_steps();
-        steps.retain(|it| !it.is_relief() && it.at <= first);
         steps.stable_sort_by_key(|it| it.at);
+        let reliefs: Vec<_> = steps.extract_if(.., |it| it.is_relief()).collect();
+        steps.retain(|it| it.at <= first);
+        let mut end = None;
         let is_about_load = self.cause.mechanisms().any(is_about_load);
         let mut cause = match (&steps[..], links.first().copied()) {
             ([step, others @ ..], _)
@@ -482,11 +489,17 @@ impl<'a> Story<'a> {
                 let is_told = |it| match it {
                     Mechanism::Overload(_) => true,
                     Mechanism::Reason => step.key().is_some(),
+                    Mechanism::Condition(WarningKind::SkewedPartitions, _) => {
+                        step.key().is_some() && harm.is_some()
+                    }
                     _ => false,
                 };
                 links.retain(|it| !is_told(it.1));
                 let config = self.run.simulation().config();
                 let clauses: Vec<_> = steps.iter().map(|it| load::clause(it, config)).collect();
+                let mut own = reliefs.iter().filter(|it| std::ptr::eq(it.load, step.load));
+                let relief = own.find(|it| (first..=self.run.now()).contains(&it.at));
+                end = relief.map(|it| Row::new(it.at, Kind::Step, &load::clause(it, config)));
                 Row::new(step.at, Kind::Cause, &clauses.join(", and "))
             }
             (_, Some((link, _))) => {
@@ -511,7 +524,8 @@ impl<'a> Story<'a> {
             verdict: Some("a second limit".to_owned()),
             ..Row::new(first, Kind::Cause, &it.statement)
         });
-        [cause].into_iter().chain(second).collect()
+        let end = end.map(|it| it.detail_if(true));
+        [cause].into_iter().chain(second).chain(end).collect()
     }
 }
 

@@ -365,10 +365,6 @@ impl Panel for LanePane<'_> {
         self.content.listing.clone().unwrap_or(Listing::None)
     }
 
-    fn height(&self, area: Rect) -> u16 {
-        area.height
-    }
-
     fn draw(&self, area: Rect, buffer: &mut Buffer) {
         let theme = self.scene.theme();
         let area = area.intersection(buffer.area);

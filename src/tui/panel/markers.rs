@@ -6,7 +6,7 @@ use ratatui::text::{Line, Span};
 
 use crate::compact::Sort;
 use crate::kafka::transaction::{TransactionState, TransactionVersion};
-use crate::sim::config::{ClientConfig, Config};
+use crate::sim::config::ClientConfig;
 use crate::sim::view::TransactionView;
 use crate::tui::scene::Scene;
 
@@ -17,15 +17,26 @@ fn transactions(scene: &Scene<'_>) -> Vec<TransactionView> {
     transactions
 }
 
-/// Whether every transactional producer uses version 1, which bumps no epoch at a commit.
-fn uses_version_1(config: &Config) -> bool {
+/// A remark if every transactional producer uses version 1, which bumps no epoch at a commit.
+fn version(scene: &Scene<'_>) -> Option<Span<'static>> {
+    let config = scene.config();
     let clients = config.producers.iter().map(|producer| &producer.client);
-    let mut clients = clients.filter(|client| client.transactional_id().is_some());
-    clients.all(|client| match client {
-        ClientConfig::Java(java) => {
-            config.transactions.version.of_client(java.version) == TransactionVersion::One
-        }
-        ClientConfig::Rdkafka(_) => true,
+    let clients = clients.filter(|client| client.transactional_id().is_some());
+    let mut java = clients.filter_map(ClientConfig::java);
+    let is_one =
+        java.all(|it| config.transactions.version.of_client(it.version) == TransactionVersion::One);
+    let mut brokers = config.brokers.iter();
+    let is_verified =
+        scene.is_secret() || brokers.all(|it| it.settings.transactions.partition_verification);
+    let writes = if is_verified {
+        ""
+    } else {
+        ", writes not verified"
+    };
+    is_one.then(|| {
+        scene
+            .theme()
+            .dim(format!("transaction version 1{writes}   "))
     })
 }
 

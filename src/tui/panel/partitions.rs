@@ -16,7 +16,7 @@ mod table;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
+use ratatui::text::Line;
 
 use crate::command::screen::pane::Pane;
 use crate::command::screen::view::View;
@@ -25,7 +25,6 @@ use crate::insight::observation::metrics::sampler::traffic::Rates;
 use crate::insight::observation::names;
 use crate::insight::observation::placing::placers;
 use crate::sim::view::PartitionView;
-use crate::text::number;
 use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
@@ -66,16 +65,15 @@ impl Row<'_> {
     }
 }
 
-/// The content of the per-partition load pane.
+/// The table of the load pane, with a row for each partition or topic.
 #[derive(Debug)]
 pub struct Partitions<'a> {
     theme: &'a Theme,
     /// The spread of the most skewed topic, once it has enough records to judge.
     spread: Option<Spread>,
-    /// The topic and the time that `spread` covers, as a phrase.
-    scope: String,
-    /// Whether that topic has a hot partition.
-    is_hot: bool,
+    /// For the title. What follows its first two spans is left out if it does not fit.
+    value: Line<'static>,
+    listing: Listing,
     /// The number of rows that pass the filter.
     listed: usize,
     /// The visible rows.
@@ -86,20 +84,7 @@ pub struct Partitions<'a> {
 
 impl Panel for Partitions<'_> {
     fn value(&self, width: u16) -> Line<'static> {
-        let styles = self.theme.styles;
-        let Some(spread) = self.spread else {
-            return Line::default();
-        };
-        let style = if self.is_hot {
-            styles.tone.warn
-        } else {
-            styles.frame.value
-        };
-        let mut value = Line::from(vec![
-            self.theme.dim("max/mean "),
-            Span::styled(number::ratio(spread.max_over_mean), style),
-            self.theme.dim(format!(" {}", self.scope)),
-        ]);
+        let mut value = self.value.clone();
         if usize::from(width) < value.width() {
             value.spans.truncate(2);
         }
@@ -107,7 +92,7 @@ impl Panel for Partitions<'_> {
     }
 
     fn listing(&self) -> Listing {
-        Listing::table(&sort_keys())
+        self.listing.clone()
     }
 
     fn height(&self, area: Rect) -> u16 {

@@ -103,14 +103,14 @@ fn a_producer_without_a_client_says_so_in_both_panes() {
 fn frequent_commits_are_folded_and_counted() {
     // 200 transactions of one record and one marker each.
     let screen = shot("marker-cost --at 10s --pane markers");
-    assert_in_order(row(&screen, "each-0"), "✓✓✓✓ commits ✓✓✓✓ 200 commits");
+    assert_in_order(row(&screen, "each-0"), "200 commits ✓✓✓✓ commits ✓✓✓✓");
 }
 
 #[test]
 fn the_first_page_has_the_worst_lane_of_each_kind() {
     let screen = shot("shard-ids --at 15s --pane markers --size 80x24");
-    assert_in_order(&screen, "shard-3 crashed shard-0 fares-3 ABORT more");
-    assert_in_order(row(&screen, "fares-0"), "ABORT 1 abort");
+    assert_in_order(&screen, "15 lanes shard-3 crashed shard-0 fares-3 ABORT");
+    assert_in_order(row(&screen, "fares-0"), "1 abort ABORT");
 }
 
 #[test]
@@ -156,7 +156,9 @@ fn timeline_lanes_and_labels_agree_with_the_transaction_state() {
     }
     assert!(!shot("zombie --at 2s --pane markers").contains("version 1"));
     let screen = shot("marker-cost --at key --size 80x24 --pane markers");
-    let lane = screen.lines().find(|line| line.contains("txn.id fares-e"));
+    let lane = screen
+        .lines()
+        .find(|line| line.starts_with("│ fares-each "));
     assert!(lane.is_some_and(|lane| !lane.contains("━··")), "{screen}");
 }
 
@@ -173,5 +175,40 @@ fn an_error_in_the_view_does_not_suggest_real_clients() {
     assert!(
         error.contains("a second time") && !error.contains("serve"),
         "{error}"
+    );
+}
+
+#[test]
+fn expanded_transactions_of_a_load_keep_the_axis_and_show_the_readers_wait() {
+    let overview = shot("shard-ids --at 11s");
+    // The producer of `fares-3` crashed at 10.1 s, with a transaction open.
+    assert_in_order(row(&overview, "txn.id fares-3"), "open");
+    assert_in_order(row(&overview, "fares-0"), "readers wait");
+
+    let expanded = shot("marker-cost --at 10s --pane markers");
+    let axis = |screen: &str| screen.lines().nth(1).map(str::to_owned);
+    assert_eq!(axis(&expanded), axis(&shot("marker-cost --at 10s")));
+    assert_eq!(expanded.lines().filter(|it| it.contains('┬')).count(), 1);
+    assert_in_order(row(&expanded, "readers"), "no long wait");
+}
+
+#[test]
+fn the_harm_of_an_example_is_that_of_its_caption() {
+    assert_in_order(
+        &shot("pipeline-crash"),
+        "harmed 399 sent again +1 399 twice",
+    );
+    // 30 of 59 photos.
+    assert!(shot("too-large").contains("50.8% delivered in photos"));
+    assert!(shot("resend-after-restart").contains("56 retries deduplicated"));
+}
+
+#[test]
+fn a_run_of_ten_minutes_has_minutes_in_its_events_too() {
+    let screen = shot("idle-drop --set scenario.duration=600s --pane events");
+    let seconds = regex::Regex::new(r"│ +\d+\.\d+s ").unwrap();
+    assert!(
+        screen.contains("10:00.000 ") && !seconds.is_match(&screen),
+        "{screen}"
     );
 }

@@ -100,7 +100,7 @@ fn assert_timeline_is_in_words(name: &str, stage: &Stage) {
         let lanes = lanes.rsplit_once('\n').expect("a match").0;
         let names = screen.lines().nth(lanes.lines().count()).expect("a match");
         let names = names.chars().take_while(|&c| c == ' ').count();
-        for line in lanes.lines().filter(|line| !line.contains("LSO lag")) {
+        for line in lanes.lines() {
             let cells = line.chars().take(usize::from(width) - status);
             let lane: String = cells.skip(names).collect();
             for word in letters.find_iter(&lane) {
@@ -124,9 +124,10 @@ fn assert_key_frames_are_legible(tier: Tier) {
     for name in tier.select(lessons.map(|entry| entry.name), 6) {
         let mut stage = at_key(&name);
         assert_latest_error_is_whole(&name, &stage);
-        if stage.run.session.simulation().config().is_transactional() {
-            // Only the expanded pane always has the timeline instead of lanes.
-            stage.run.model.panes.detail = Detail::Expanded;
+        stage.run.model.panes.detail = Detail::Expanded;
+        // The transactions of loads have lanes, and not this timeline.
+        let has_lanes = pane(&stage, Pane::Markers, (116, 60)).contains('│');
+        if stage.run.session.simulation().config().is_transactional() && !has_lanes {
             assert_timeline_is_in_words(&name, &stage);
         }
     }

@@ -246,7 +246,7 @@ fn a_long_seek_advances_frame_by_frame_and_escape_stops_it() {
     let _left = stage.run.handle(frame, &stage.load);
     assert!(first < stage.now());
     let text = stage.text();
-    assert!(text.contains("seeking to 86400.000s"), "{text}");
+    assert!(text.contains("seeking to 1440:00.000"), "{text}");
     assert!(text.contains("Esc stop here"), "{text}");
     stage = stage.press(&[KeyCode::Esc]);
     assert_eq!(stage.run.model.playback.pace.motion, Motion::Paused);

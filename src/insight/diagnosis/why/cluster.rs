@@ -3,10 +3,11 @@
 
 use super::actions::{attribute_to, ended};
 use super::{CHAINS_MAX, Cause, Context, Effect, Link};
-use crate::compact::{Sort, SortedMap};
+use crate::compact::{Sort, SortedMap, push_new};
 use crate::insight::diagnosis::warning::Subject;
 use crate::insight::diagnosis::warning::replication::leader_candidates;
 use crate::insight::measurement::accounts::Health;
+use crate::insight::measurement::impact::Impact;
 use crate::insight::measurement::obstacle;
 use crate::insight::observation::events::message::{count, state_words};
 use crate::insight::observation::names;
@@ -68,6 +69,13 @@ impl Context<'_> {
         let mut effects = self.of_replication(&self.simulation.partition_views());
         effects.extend(self.of_producers());
         effects.extend(self.of_warnings(|it| matches!(it, Subject::Group(_) | Subject::Topic(_))));
+        if let Some(history) = &self.insight.lanes {
+            for (group, periods) in history.partitions.unread.values() {
+                if history.current(periods) != Impact::None {
+                    push_new(&mut effects, Effect::GroupBehind(*group));
+                }
+            }
+        }
         let hot = self
             .config()
             .topic_indices()

@@ -1,5 +1,9 @@
 //! The status text of the dashboard's flow view: the application's send rate and blocking, and a
 //! description of the producer's bottleneck.
+//!
+//! A bottleneck that is a fault is marked for as long as it delays records; any other once a record
+//! has waited for over a second. One that only indicates high load, such as a busy disk, appears
+//! only in the title of the unexpanded pane.
 
 use ratatui::text::{Line, Span};
 

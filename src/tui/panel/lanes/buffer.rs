@@ -313,10 +313,11 @@ pub(in crate::tui::panel) fn wait(scene: &Scene<'_>, space: Space) -> Lanes {
     }
 }
 
-/// In a demo, a lane of both runs matters more than both lanes of one.
+/// In the second run of a demo, a lane of both runs matters more than both lanes of one.
 fn with_room_for_pair(scene: &Scene<'_>, mut lanes: Vec<Lane>, space: Space) -> Vec<Lane> {
     if let Some(known) = scene.demo().and_then(|it| it.differences.as_ref())
-        && usize::from(space.rows) < 2 * lanes.len()
+        && usize::from(space.rows) <= lanes.len()
+        && scene.before().is_some()
         && let Some(index) = lanes.iter().position(|it| known.contains_key(&it.label))
     {
         return vec![lanes.swap_remove(index)];

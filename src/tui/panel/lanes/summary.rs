@@ -272,7 +272,8 @@ pub(crate) fn brief(scene: &Scene<'_>, width: u16) -> Vec<(u16, Line<'static>)> 
     rows.stable_sort_by_key(|(_, row)| Reverse(row.impact.unwrap_or_default()));
 
     let line = |(order, row): (usize, Row)| {
-        let value = row.summaries().last().map_or("", String::as_str);
+        let counts = row.results.last().filter(|_| row.is_outcome);
+        let value = counts.or(row.summaries().last()).map_or("", String::as_str);
         let mut line = marked(scene.theme(), "", row.impact, value);
         line.spans[0] = scene.theme().plain(format!(" {} ", row.label));
         line.push_span(" ");

@@ -21,7 +21,7 @@ use std::cell::OnceCell;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use crate::command::screen::pane::Pane;
 use crate::compact::SortedSet;
@@ -227,20 +227,9 @@ impl<'a> Timeline<'a> {
 impl Panel for Timeline<'_> {
     fn value(&self, width: u16) -> Line<'static> {
         let mut title = super::title(self.scene, &self.transactions);
-        let mut brokers = self.scene.config().brokers.iter();
-        let version = self.scene.theme().dim(
-            if self.scene.is_secret()
-                || brokers.all(|it| it.settings.transactions.partition_verification)
-            {
-                "transaction version 1   "
-            } else {
-                "transaction version 1, writes not verified   "
-            },
-        );
-        let fits = title.width() + version.width() <= width.into();
-        if fits && super::uses_version_1(self.scene.config()) {
-            title.spans.insert(0, version);
-        }
+        let fits = |it: &Span<'_>| title.width() + it.width() <= width.into();
+        let version = super::version(self.scene).filter(fits);
+        title.spans.splice(..0, version);
         title
     }
 

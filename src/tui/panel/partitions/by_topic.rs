@@ -1,15 +1,14 @@
 //! The topics view of the dashboard's load pane: one bar per topic, with its partitions' queues,
 //! lag and skew, and the worst of their notes.
 
-use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
+use ratatui::text::Span;
 
 use super::bars::{self, BarRow, BarTable};
 use super::columns::{Field, PROFILE_CELLS, Request};
 use super::notes::{self, Note, Tone};
 use super::severity::{self, Lags};
-use super::{has_markers, read, scale, sorted_field, table};
+use super::{Partitions, has_markers, read, scale, sorted_field, table};
 use crate::command::screen::pane::Pane;
 use crate::insight::measurement::accounts::Health;
 use crate::insight::measurement::skew::load::TopicLoad;
@@ -19,14 +18,11 @@ use crate::insight::observation::names;
 use crate::sim::view::PartitionView;
 use crate::text::number;
 use crate::tui::panel::rollup::{cell, no_value};
-use crate::tui::panel::{Panel, list};
 use crate::tui::scene::Scene;
 use crate::tui::state::listing::{Listing, SortKey};
 use crate::tui::state::panes::RowKey;
-use crate::tui::state::scroll::Extent;
 use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
-use crate::tui::style::theme::Theme;
 use crate::tui::widget::table::Column;
 
 const PANE: Pane = Pane::Partitions;
@@ -40,16 +36,6 @@ const SORTED: [Field; 6] = [
     Field::Bytes,
 ];
 
-#[derive(Debug)]
-pub(in crate::tui::panel) struct Topics<'a> {
-    theme: &'a Theme,
-    table: BarTable,
-    /// The number of topics, and of those that pass the filter.
-    all: usize,
-    listed: usize,
-    listing: Listing,
-}
-
 struct Row<'a> {
     scene: &'a Scene<'a>,
     views: &'a [PartitionView],
@@ -59,7 +45,7 @@ struct Row<'a> {
 pub(in crate::tui::panel) fn read<'a>(
     scene: &'a Scene<'a>,
     area: Rect,
-) -> (Topics<'a>, Vec<RowKey>) {
+) -> (Partitions<'a>, Vec<RowKey>) {
     let views = scene.partitions();
     let lags = &Lags::read(scene);
     let sort_keys: [SortKey<Row<'_>>; 6] = [
@@ -83,10 +69,12 @@ pub(in crate::tui::panel) fn read<'a>(
     let visible: Vec<_> = visible.map(|&it| (&rows[it], rows[it].load())).collect();
     let largest = rows.iter().map(Row::value).fold(0.0, f64::max);
     let top = scale::top(scene, |it| it.topic, largest);
-    let pane = Topics {
+    let pane = Partitions {
         theme: scene.theme(),
         table: build(scene, &visible, top, area.width),
-        all: rows.len(),
+        value: scene.theme().dim(count(rows.len() as u64, "topic")).into(),
+        spread: None,
+        footer: Vec::new(),
         listed: order.len(),
         listing: Listing::table(&sort_keys),
     };
@@ -301,27 +289,5 @@ impl Row<'_> {
             Field::Records => cell(theme, self.value(), number::short, false),
             _ => no_value(theme),
         }
-    }
-}
-
-impl Panel for Topics<'_> {
-    fn value(&self, _width: u16) -> Line<'static> {
-        self.theme.dim(count(self.all as u64, "topic")).into()
-    }
-
-    fn extent(&self, area: Rect) -> Extent {
-        list(self.listed, area.height.saturating_sub(1))
-    }
-
-    fn listing(&self) -> Listing {
-        self.listing.clone()
-    }
-
-    fn height(&self, area: Rect) -> u16 {
-        self.extent(area).lines.max(1).saturating_add(1)
-    }
-
-    fn draw(&self, area: Rect, buffer: &mut Buffer) {
-        self.table.draw(self.theme, area, buffer);
     }
 }

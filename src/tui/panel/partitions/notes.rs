@@ -170,12 +170,12 @@ pub(super) fn unnoticed_outage(scene: &Scene<'_>, view: &PartitionView) -> Optio
         return Some(["a needed replica is down", "replica down"].map(str::to_owned));
     }
     let name = names::broker(scene.config(), leader);
-    let state = if simulation.is_broker_down(leader) {
-        "down"
+    let (state, brief) = if simulation.is_broker_down(leader) {
+        ("down", "leader down")
     } else {
-        "paused"
+        ("paused", "paused")
     };
-    Some([format!("broker {name} {state}"), format!("leader {state}")])
+    Some([format!("broker {name} {state}"), brief.to_owned()])
 }
 
 /// Why a partition is hot, in a few words.

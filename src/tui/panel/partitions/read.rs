@@ -19,9 +19,10 @@ use crate::insight::observation::metrics::{Metric, PartitionMetric};
 use crate::insight::observation::names;
 use crate::sim::ids::TopicIndex;
 use crate::sim::view::PartitionView;
+use crate::text::number;
 use crate::tui::panel::list;
 use crate::tui::scene::Scene;
-use crate::tui::state::listing::Order;
+use crate::tui::state::listing::{Listing, Order};
 use crate::tui::state::panes::RowKey;
 use crate::tui::state::steady::{Part, State};
 use crate::tui::style::text;
@@ -123,13 +124,22 @@ impl<'a> Partitions<'a> {
                 .max_over_mean
                 .total_cmp(&other.spread.max_over_mean)
         });
+        let theme = scene.theme();
+        let value = |load: &TopicLoad| {
+            let style = if load.hot.is_empty() {
+                theme.styles.frame.value
+            } else {
+                theme.styles.tone.warn
+            };
+            let ratio = Span::styled(number::ratio(load.spread.max_over_mean), style);
+            let scope = theme.dim(format!(" {}", scope(scene, views, load)));
+            Line::from(vec![theme.dim("max/mean "), ratio, scope])
+        };
         Self {
-            theme: scene.theme(),
+            theme,
             spread: least_even.map(|load| load.spread),
-            scope: least_even
-                .map(|load| scope(scene, views, load))
-                .unwrap_or_default(),
-            is_hot: least_even.is_some_and(|load| !load.hot.is_empty()),
+            value: least_even.map(value).unwrap_or_default(),
+            listing: Listing::table(&sort_keys()),
             listed: 0,
             table: BarTable::default(),
             footer: Vec::new(),

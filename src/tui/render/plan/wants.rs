@@ -118,7 +118,7 @@ impl Scene<'_> {
                 [
                     lanes(Level::Fill),
                     lanes(Level::Wait),
-                    cells(it.partitions.len()),
+                    cells(it.partitions.len()).saturating_add(partitions::lanes::paired(self)),
                 ]
             }),
         };

@@ -337,7 +337,7 @@ fn why_offers_what_ifs_that_replay_without_the_fault_or_with_a_fix() {
         stage.at(30.0).type_in("1w")
     };
     let without = explained()
-        .shows("a replay without `broker kill 1` at 10.5 s")
+        .shows("a replay without `broker kill 1` at 10.5s")
         .type_in("a");
     let without = without
         .shows("what if without broker kill 1")

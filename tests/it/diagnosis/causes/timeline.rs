@@ -147,6 +147,12 @@ impl Incident {
             counts(|it| it["leader"].is_null())
         } else if has("keeps its partitions") {
             now["consumers"]["readers"]["members"] == 1 && lag(&now) > 5.0 * RATE
+        } else if has("`readers` falls behind") {
+            // A healthy lag is at most the 5 s between two commits.
+            lag(&self.until(at - 6.0)) <= 6.0 * RATE && lag(&self.until(at + 7.0)) > 6.0 * RATE
+        } else if has("`readers` begins to catch up") {
+            let [earlier, later] = [-5.0, 10.0].map(|it| lag(&self.until(at + it)));
+            earlier < lag(&now) && later < lag(&now)
         } else if has("`readers` has caught up") {
             // The lag falls only with the next commit, which is due within 5 s.
             let committed = self.until(at + 5.0);

@@ -163,16 +163,16 @@ fn the_scenario_can_caption_the_second_run() {
 #[test]
 fn a_hot_key_closes_with_its_salts_and_the_peak_that_its_lane_has() {
     let folder = folder_with(
-        "scenario.duration = '60s'
+        "scenario.duration = '80s'
         cluster.brokers = 3
         topic = [{ name = 't', partitions = 6 }]
-        consumer = [{ group = 'g', topic = 't', members = 6, rate = 60 }]
+        consumer = [{ group = 'g', topic = 't', members = 6, rate = 180 }]
         [[producer]]
         name = 'p'
         load = [
           { topic = 't', rate = 60, key.uniform = 500 },
           { topic = 't', key = ['big'], rate = [
-            { rate = 0 }, { from = '12s', rate = 130 }, { from = '30s', rate = 0 }] },
+            { rate = 0 }, { from = '12s', rate = 400 }, { from = '30s', rate = 0 }] },
         ]",
     );
     let recording = record(&folder, "own.toml --auto");
@@ -222,7 +222,7 @@ fn a_shorter_transaction_timeout_pairs_the_readers_wait_and_not_the_equal_harm()
 
     let last = last_screen(&recording);
     let [before, after] =
-        ["before", "after"].map(|it| found(&format!(r"waited (\S+) s {it}"), last));
+        ["before", "after"].map(|it| found(&format!(r"waited ▲ (\S+) s {it}"), last));
     assert!(
         last.contains(&format!("readers' wait {before} s → {after} s")),
         "{last}"
@@ -282,7 +282,7 @@ fn a_caption_names_the_key_that_starts_an_incident_and_its_partition() {
         "{caption}"
     );
     assert!(caption.contains(&format!("partition t-{partition}")));
-    assert!(screen.contains("now 8.000s"), "{screen}");
+    assert_eq!(found(r"now (\d+)\.", screen), "8");
 }
 
 #[test]
@@ -330,8 +330,7 @@ fn each_of_two_problems_follows_its_own_trigger() {
     assert_tells(
         &record(&folder, "own.toml --fix"),
         &[
-            "max.request.size=100",
-            "send() calls are refused",
+            "deploy p max.request.size=100 (a cause) 5.0s send() calls are refused",
             "consumer pause g",
             "g has not caught up",
             "records refused",

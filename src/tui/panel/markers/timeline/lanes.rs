@@ -15,8 +15,7 @@ use crate::sim::time::SimTime;
 use crate::text::number;
 use crate::tui::layout::below;
 use crate::tui::panel::lanes::{Lane, Lanes, Plot, Space, marked};
-use crate::tui::panel::list;
-use crate::tui::panel::markers::{title, transactions};
+use crate::tui::panel::markers::{title, transactions, version};
 use crate::tui::panel::text_pane::TextPane;
 use crate::tui::scene::Scene;
 use crate::tui::state::demo::Demo;
@@ -27,17 +26,19 @@ use crate::tui::widget::lane::{self, Bars};
 use crate::tui::widget::scale::nice_top;
 
 const NAME_CELLS_MIN: u16 = 8;
-/// From this many rows on, an expanded pane and that of a demo with a change have the lane of the readers' wait.
+/// From this many rows on, a demo with a change has the lane of the readers' wait.
 const WAIT_ROWS_MIN: u16 = 3;
 /// The lines for what blocks readers, and for the latest exception.
-const DETAIL_LINES: u16 = 4;
+const DETAIL_LINES: u16 = 3;
 
 pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let theme = scene.theme();
     let transactions = transactions(scene);
     let mut groups = row::groups(scene);
     let is_demo = scene.demo().is_some_and(Demo::has_change);
-    let has_wait = (is_demo || scene.is_expanded()) && WAIT_ROWS_MIN <= space.rows;
+    let all: usize = groups.iter().map(Vec::len).sum();
+    let has_room = scene.is_expanded() && all + 2 <= space.rows.into();
+    let has_wait = has_room || (is_demo && WAIT_ROWS_MIN <= space.rows);
     let wait = has_wait.then(|| readers_wait(scene, space));
     let reserved = u16::from(has_wait) * (1 + u16::from(space.is_paired));
     let space = Space {
@@ -45,16 +46,12 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         ..space
     };
     // A coordinator's lane adds little to that of its only producer.
-    if groups.iter().map(Vec::len).sum::<usize>() > space.rows.into() {
+    if all > space.rows.into() {
         let is_shared = |it| matches!(it, Subject::Coordinator(id) if row::is_shared(scene, id));
         groups[1].retain(|it| is_shared(it.subject) && WAIT_ROWS_MIN < space.rows);
     }
     let rows = row::arrange(scene, groups, space.rows.into());
-    let first = scene
-        .model
-        .panes
-        .scroll_of(Pane::Markers, list(rows.len(), space.rows));
-    let shown = rows.iter().skip(first.into()).take(space.rows.into());
+    let shown = scene.visible(Pane::Markers, &rows, space.rows).iter();
 
     let names = || shown.clone().map(|it| it.name.as_str());
     let cells =
@@ -94,6 +91,8 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     lanes.extend(wait);
 
     let mut state = title(scene, &transactions);
+    let version = version(scene).filter(|_| scene.is_expanded());
+    state.spans.splice(..0, version);
     if rows.len() > space.rows.into() {
         state.push_span(theme.dim(format!(", {} of {} lanes", space.rows, rows.len())));
     }
@@ -126,17 +125,25 @@ fn readers_wait(scene: &Scene<'_>, space: Space) -> Lane {
         impacts: values.iter().flatten().copied().map(impact).collect(),
         ..Bars::new(theme, values, lane::Scale::Linear(nice_top(longest)))
     };
-    let text = match longest {
-        0.0 => "no long wait".to_owned(),
-        _ => format!("waited {}", number::latency(longest)),
+    let line = |label, text: &str| marked(theme, label, Some(impact(longest)), text);
+    let (text, result) = match longest {
+        0.0 => ("no long wait".to_owned(), None),
+        _ => {
+            let wait = number::latency(longest);
+            (format!("waited {wait}"), Some(line("waited", &wait)))
+        }
     };
-    let text = marked(theme, "readers", Some(impact(longest)), &text);
-    Lane::new("readers", vec![text], Plot::Bars(bars)).with_unit(number::latency)
+    Lane {
+        result,
+        ..Lane::new("readers", vec![line("readers", &text)], Plot::Bars(bars))
+            .with_unit(number::latency)
+    }
 }
 
-/// The lines that an expanded pane can fill below its lanes.
+/// The lines that an expanded pane needs below its lanes. Many ids need theirs for lanes.
 pub(in crate::tui::panel) fn detail_lines(scene: &Scene<'_>) -> u16 {
-    DETAIL_LINES + 2 * transactions(scene).len().min(IDS_MAX) as u16
+    let ids = Some(transactions(scene).len()).filter(|&it| it <= IDS_MAX);
+    DETAIL_LINES + ids.unwrap_or(0) as u16
 }
 
 pub(in crate::tui::panel) fn details(scene: &Scene<'_>, area: Rect) -> TextPane {

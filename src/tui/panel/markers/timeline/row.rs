@@ -114,7 +114,7 @@ pub(super) fn arrange<'a>(
                         .runs(Activity::Idle)
                         .first()
                         .is_some_and(|run| run.from.as_seconds() >= 1.0);
-                Reverse((stalled.iter().any(|it| *it == row.subject), seen, is_late))
+                Reverse((stalled.contains(&row.subject), seen, is_late))
             });
         }
         ranked.extend(
