@@ -329,11 +329,6 @@ fn excuse_false_prices(effects: &mut [MeasuredChange]) {
     }
 }
 
-/// The measure of the lesson that a suggestion names, or else its first, in both runs.
-pub(crate) fn in_lesson(runs: [&Session; 2], promised: Option<usize>) -> Option<MeasuredChange> {
-    of_lesson(runs, promised, &mut Vec::new())
-}
-
 /// A measure of the lesson in both runs. A change that repeats its values is removed.
 fn of_lesson(
     runs: [&Session; 2],

@@ -60,6 +60,20 @@ impl Insight {
         periods.map_or(&[], Periods::all)
     }
 
+    /// The producer or group whose trouble ended last, and when.
+    pub(crate) fn last_trouble(&self) -> Option<(SimTime, Subject)> {
+        let producers = self
+            .curves
+            .producers
+            .keys()
+            .map(|&it| Subject::Producer(it));
+        let groups = self.config.group_indices().map(Subject::Group);
+        let ends = producers
+            .chain(groups)
+            .filter_map(|it| Some((self.trouble_of(it).last()?.to, it)));
+        ends.max_by_key(|it| it.0)
+    }
+
     /// Records the dashboard's history from the sample at `start` on, unless it already does.
     pub(crate) fn record_lanes(&mut self, start: SimTime) {
         let new = || Box::new(History::new(start, self.config.sample));

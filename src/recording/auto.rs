@@ -11,14 +11,14 @@ use super::spec::{RecordingSpec, Wishes};
 use super::storyboard::{self, Stop, Storyboard};
 use super::window;
 use crate::compact::SortedMap;
-use crate::experiment::effects;
+use crate::experiment::effects::{self, Aim, Role};
 use crate::experiment::replay::findings::Findings;
 use crate::insight::comparison::Measure;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
 use crate::os::interrupt::Interrupted;
 use crate::os::{Exit, interrupt, print_error};
-use crate::report::timeline::Timeline;
+use crate::report::timeline::{Kind, Timeline};
 use crate::session::Session;
 use crate::sim::time::{SimSpan, SimTime};
 use crate::text::strings::escaped;
@@ -35,6 +35,8 @@ const LENGTH: f64 = 43.0;
 const LENGTH_MAX: f64 = 90.0;
 /// The screen time in which the second run plays.
 const REPLAYING: f64 = 10.0;
+/// The longest pause at the end of the second run. Its caption mostly repeats the one before.
+const CLOSING_MAX: f64 = 7.0;
 
 pub(super) struct Plan {
     pub(super) actions: Vec<Action>,
@@ -103,9 +105,14 @@ pub(super) fn plan(run: &mut Run, spec: &RecordingSpec, wishes: &Wishes) -> Resu
     interrupt::check()?;
 
     let mut demo = Demo::of_one_run(window, problems.into_iter().any(is_of_transactions));
+    let rows = timeline.iter().flat_map(|it| &it.rows);
+    demo.actions = rows
+        .filter(|it| it.kind == Kind::Action)
+        .map(|it| it.at)
+        .collect();
     let (second_run, (ending, ending_length)) = match second {
         Some(second) => {
-            let (fresh, ending) = second.compare(first, run, &board, &mut demo);
+            let (fresh, ending) = second.compare(first, run, &board, (&mut demo, spec.size.0));
             (Some(fresh), ending)
         }
         None => (None, (Vec::new(), 0.0)),
@@ -221,13 +228,23 @@ impl Second {
         first: Session,
         run: &mut Run,
         board: &Storyboard,
-        demo: &mut Demo,
+        (demo, width): (&mut Demo, u16),
     ) -> (Session, (Vec<Action>, f64)) {
         let runs = [&first, &self.played];
         let [before, after] = runs.map(|it| Figures::read(&Scene::new(&run.model, it)));
-        let aim = effects::in_lesson(runs, self.change.promised);
-        let changes = before.changes(&after, aim.as_ref(), run.model.theme.glyphs.arrow);
-        let script = self.script(board, self.change.closing(changes.as_deref()));
+        let problems = first.problems();
+        let aim = Aim {
+            promised: self.change.promised,
+            problems: &problems,
+        };
+        let mut effects = if runs.iter().all(|it| it.is_over()) {
+            effects::at_end(runs, aim)
+        } else {
+            effects::between(runs, aim)
+        };
+        effects.retain(|it| it.role != Role::Aim || !first.lesson().measures.is_empty());
+        let changes = before.changes(&after, &effects, run.model.theme.glyphs.arrow);
+        let script = self.script(board, self.change.closing(&changes, width));
         let [was_hot, is_hot] = runs.map(|it| {
             let mut lanes = it.insight().lanes.iter();
             lanes.any(|it| !it.partitions.hot.is_empty())
@@ -252,7 +269,8 @@ impl Second {
         if stops.first().is_none_or(|it| first.start < it.at) {
             stops.insert(0, Stop::new(first.start, self.change.caption.clone()));
         }
-        let closing = Stop::new(first.end, closing);
+        let mut closing = Stop::new(first.end, closing);
+        closing.reading = closing.reading.min(CLOSING_MAX);
         let target = REPLAYING + closing.reading;
         stops.push(closing);
 

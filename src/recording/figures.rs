@@ -1,6 +1,8 @@
 //! The closing figures of a demo. Each is a value that the lanes show for the whole run.
 
-use crate::experiment::effects::MeasuredChange;
+use crate::compact::Sort;
+use crate::experiment::effects::{MeasuredChange, Role};
+use crate::insight::comparison::Measure;
 use crate::insight::measurement::impact::{Impact, Track};
 use crate::insight::observation::events::message::count;
 use crate::text::number;
@@ -10,6 +12,8 @@ use crate::tui::scene::Scene;
 
 /// Any change of timing can alter a figure by up to this factor.
 const CHANCE: f64 = 1.1;
+/// Pending records that are less than 1/N of another harm only show where the run was cut off.
+const PENDING_PARTS: u64 = 100;
 /// A backlog of fewer seconds of its traffic is too flat to see.
 const BEHIND_MIN: f64 = 1.0;
 
@@ -60,8 +64,12 @@ impl Figures {
             is_notable,
         };
         let has_impact = |track: &Track| track.periods.worst() != Impact::None;
-        let counts = Harms::read(scene, history).counts.into_iter();
-        let counts = counts.map(|(it, count)| figure(Kind::Records(it), count as f64, true));
+        let counts = Harms::read(scene, history).counts;
+        let most = counts.iter().map(|it| it.1).max().unwrap_or(0);
+        let counts = counts.iter().map(|&(it, count)| {
+            let is_notable = it != Outcome::Pending || most <= PENDING_PARTS * count;
+            figure(Kind::Records(it), count as f64, is_notable)
+        });
         let transactions = scene.session.insight().transaction_history();
         let wait = transactions.longest_wait(scene.now()).as_seconds();
         let peaks = [
@@ -129,24 +137,52 @@ impl Figures {
         kinds.any(|it| matches!(it, Kind::Records(_)))
     }
 
-    /// The figures that differ, as one line; `None` without any. The `aim` of a lesson leads, and
-    /// takes the place of a figure with its values.
+    /// A clause for each figure that differs, the gains first. Of the measured `effects`, a
+    /// lesson's own measure leads, and a price that no figure has comes last.
     pub(super) fn changes(
         &self,
         after: &Self,
-        aim: Option<&MeasuredChange>,
+        effects: &[MeasuredChange],
         arrow: &str,
-    ) -> Option<String> {
-        let clause = |label: &str, [old, new]: &[String; 2]| {
-            format!("{} {old} {arrow} `{new}`", label.replace('`', ""))
-        };
-        let mut clauses = Vec::from_iter(aim.map(|it| clause(&it.label, &it.shown)));
+    ) -> Vec<String> {
+        let aim = effects
+            .iter()
+            .find(|it| it.role == Role::Aim && it.measure.is_none());
+        let price = effects
+            .iter()
+            .find(|it| it.role == Role::Price && !it.measure.is_some_and(has_figure));
+        let row =
+            |it: &MeasuredChange| (it.is_adverse, it.label.replace('`', ""), it.shown.clone());
+
+        let mut rows = Vec::new();
         for kind in self.differing(after) {
             let amounts = [self, after].map(|it| it.amount(kind));
             if aim.is_none_or(|it| it.amounts != amounts.map(Some)) {
-                clauses.push(clause(&kind.label(), &amounts.map(|it| kind.show(it))));
+                rows.push((
+                    amounts[0] < amounts[1],
+                    kind.label(),
+                    amounts.map(|it| kind.show(it)),
+                ));
             }
         }
-        (!clauses.is_empty()).then(|| clauses.join(";  "))
+        rows.stable_sort_by_key(|it| it.0);
+        let rows = aim.map(row).into_iter().chain(rows).chain(price.map(row));
+        let clause = |(is_worse, label, [old, new]): (bool, String, [String; 2])| {
+            if is_worse {
+                format!("{label} {old} {arrow} {new} (worse)")
+            } else {
+                format!("{label} {old} {arrow} `{new}`")
+            }
+        };
+        rows.map(clause).collect()
     }
+}
+
+/// Whether a figure stands for this measure of a report, which counts in another way.
+const fn has_figure(measure: Measure) -> bool {
+    use Measure::{BacklogWait, Backlogged, Lag, Late, Latency, PeakLag, ReadersBlocked};
+    matches!(
+        measure,
+        Late | Backlogged | BacklogWait | Latency | Lag | PeakLag | ReadersBlocked
+    )
 }

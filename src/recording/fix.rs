@@ -7,6 +7,7 @@ use crate::experiment::replay::problem::TestedProblem;
 use crate::remedy::{Approach, Remedy};
 use crate::session::Session;
 use crate::text::strings::escaped;
+use crate::tui::panel::caption;
 use crate::tui::run::Run;
 
 /// A caption has advice only up to this length.
@@ -181,10 +182,21 @@ impl Change {
         })
     }
 
-    /// The last caption, with the figures that the change has altered on its last line.
-    pub(super) fn closing(&self, changes: Option<&str>) -> String {
-        let changes = changes.unwrap_or("Records fare much the same.");
-        format!("{}\n{changes}", self.summary)
+    /// The last caption on a screen of this width. No line ends within one of the `changes`.
+    pub(super) fn closing(&self, changes: &[String], width: u16) -> String {
+        let mut lines: Vec<String> = Vec::new();
+        for change in changes {
+            let fits =
+                |it: &&mut String| caption::demo_lines_of(&format!("{it};  {change}"), width) == 1;
+            match lines.last_mut().filter(fits) {
+                Some(line) => *line = format!("{line};  {change}"),
+                None => lines.push(change.clone()),
+            }
+        }
+        if lines.is_empty() {
+            lines.push("Records fare much the same.".to_owned());
+        }
+        format!("{}\n{}", self.summary, lines.join("\n"))
     }
 }
 

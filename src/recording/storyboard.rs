@@ -27,7 +27,7 @@ const ROWS_MAX: usize = 3;
 /// Clients have connected, and groups have formed, by this time.
 pub(super) const STARTED: SimTime = SimTime::from_seconds(5);
 /// The slowest speed at which the lanes are still seen to move.
-const SLOWEST: f64 = 0.25;
+const SLOWEST: f64 = 0.125;
 /// The most screen time between two captions, unless the first takes longer to read.
 const GAP_MAX: f64 = 12.0;
 /// The pause at a scenario's key caption.

@@ -9,6 +9,7 @@ mod load;
 mod recovery;
 pub(super) mod story;
 mod text;
+mod turns;
 
 use serde::{Serialize, Serializer};
 use serde_json::json;
@@ -29,6 +30,7 @@ use crate::sim::time::SimTime;
 use crate::text::clock::Clock;
 use crate::text::strings::escaped;
 pub(super) use actions::without_response;
+pub(crate) use recovery::latest as latest_recovery;
 use story::Story;
 
 /// The most commands that are shown without being a cause or an action, unless they have a note.
@@ -196,6 +198,12 @@ impl Timeline {
             rows = distinct(rows);
             let problems: Vec<_> = told.iter().map(|&(it, _)| it).collect();
             rows.extend(recovery::rows(run, &problems, &rows));
+            rows.extend(
+                problems
+                    .first()
+                    .into_iter()
+                    .flat_map(|it| turns::rows(run, it)),
+            );
             rows.stable_sort_by_key(|it| (it.at, !it.is_command));
         }
         // A lesson's conclusion stands beside its timeline, and takes the room of the details.

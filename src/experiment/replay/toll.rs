@@ -289,7 +289,22 @@ impl<'a> Scale<'a> {
         let [before, after] = runs.map(|it| self.value(figure, it));
         let larger = before.max(after);
         let toll = &self.actual.toll;
-        let offered: u64 = toll.services.iter().map(|it| it.delivery.offered).sum();
+        // The traffic of a service that misses nothing cannot blur what another misses.
+        let misses = |name: &str| {
+            let all = runs.iter().flat_map(|it| &it.toll.services);
+            all.filter(|it| it.name == name).any(|it| {
+                let missed =
+                    self.shed_by(it) + it.delivery.offered.saturating_sub(it.delivery.delivered);
+                it.delivery.offered as f64 / toll.seconds < missed as f64
+            })
+        };
+        let is_narrowed =
+            figure == Figure::Missed && toll.services.iter().any(|it| misses(&it.name));
+        let services = toll
+            .services
+            .iter()
+            .filter(|it| !is_narrowed || misses(&it.name));
+        let offered: u64 = services.map(|it| it.delivery.offered).sum();
         let second = offered as f64 / toll.seconds;
         let records = |share: f64| (2.0 * second).max(share * larger).min(larger / 2.0);
 

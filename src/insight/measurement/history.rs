@@ -19,7 +19,7 @@ use crate::insight::measurement::accounts::{
     Accounts, Health, PartitionAccount, ProducerAccount, simulated,
 };
 use crate::insight::measurement::condition::SATURATED;
-use crate::insight::measurement::impact::{Impact, Periods, Point, RECOVERY, Tick, Track};
+use crate::insight::measurement::impact::{Impact, Periods, Point, Tick, Track};
 use crate::insight::measurement::trend::recorder::Curves;
 use crate::insight::measurement::trend::{Calm, Trend};
 use crate::insight::observation::metrics::sampler::traffic::Traffic;
@@ -165,16 +165,6 @@ impl History {
             &self.replicas,
             &self.disk,
         ]
-    }
-
-    /// When the last impact on any level ended, if that is long enough before `now` to be a
-    /// recovery.
-    pub(crate) fn recovery(&self, now: SimTime) -> Option<SimTime> {
-        let ends = self
-            .tracks()
-            .map(|it| it.periods.all().last().map(|it| it.to));
-        let end = ends.into_iter().flatten().max()?;
-        (RECOVERY <= now.since(end)).then_some(end)
     }
 
     /// The slowest record so far.

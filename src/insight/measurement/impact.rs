@@ -9,6 +9,8 @@ use crate::sim::time::{SimSpan, SimTime};
 const PERIODS_MAX: usize = 128;
 /// A shorter pause in a client's trouble is no recovery.
 pub(crate) const RECOVERY: SimSpan = SimSpan::from_seconds(10);
+/// Trouble is observed at least this often.
+pub(crate) const PRECISION: SimSpan = SimSpan::from_seconds(1);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Impact {

@@ -3,18 +3,14 @@
 use super::{Kind, Row};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::experiment::replay::problem::TestedProblem;
-use crate::insight::diagnosis::triage::Symptom;
-use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::diagnosis::warning::Subject;
 use crate::insight::diagnosis::why::Mechanism;
-use crate::insight::measurement::impact::{Period, RECOVERY};
+use crate::insight::measurement::impact::{PRECISION, Period, RECOVERY};
 use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
-use crate::sim::view::EndedBy;
 
-/// Trouble is observed at least this often.
-const PRECISION: SimSpan = SimSpan::from_seconds(1);
 /// The longest time between an event in the cluster and the recovery that it explains.
 const AFTERMATH: SimSpan = SimSpan::from_seconds(2);
 /// Shorter trouble after a recovery, as at a change of leader, is no relapse.
@@ -26,8 +22,17 @@ const PERIODS_MAX: usize = 3;
 struct Victims<'a> {
     run: &'a Session,
     subjects: Vec<Subject>,
-    /// The plural for several of them, and the participle for their recovery.
-    words: [&'static str; 2],
+}
+
+/// The end of the latest trouble of any client, or at the end of a run its lack of one.
+pub(crate) fn latest(run: &Session) -> Option<Row> {
+    let (to, subject) = run.insight().last_trouble()?;
+    let victims = Victims {
+        run,
+        subjects: vec![subject],
+    };
+    let row = victims.ending(&[], to, &[subject])?;
+    (run.is_over() || RECOVERY <= run.now().since(to)).then_some(row)
 }
 
 /// `rows` are the causes and steps of the `problems`, and the actions.
@@ -43,23 +48,19 @@ pub(super) fn rows(run: &Session, problems: &[&TestedProblem], rows: &[Row]) -> 
     let (groups, producers) = subjects
         .into_iter()
         .partition(|it| matches!(it, Subject::Group(_)));
-    let all = [
-        (producers, ["services", "recovered"]),
-        (groups, ["groups", "caught up"]),
-    ];
-    all.into_iter()
-        .flat_map(|(subjects, words)| {
-            Victims {
-                run,
-                subjects,
-                words,
-            }
-            .rows(problems, rows)
-        })
-        .collect()
+    let all = [producers, groups].map(|subjects| Victims { run, subjects });
+    all.iter().flat_map(|it| it.rows(problems, rows)).collect()
 }
 
 impl Victims<'_> {
+    /// The plural for several of them, and the participle for their recovery.
+    fn words(&self) -> [&'static str; 2] {
+        match self.subjects.first() {
+            Some(Subject::Group(_)) => ["groups", "caught up"],
+            _ => ["services", "recovered"],
+        }
+    }
+
     /// The periods in which any of them was in trouble, with those that were.
     fn periods(&self, since: SimTime) -> Vec<(Period, Vec<Subject>)> {
         let mut all = Vec::new();
@@ -97,7 +98,7 @@ impl Victims<'_> {
         match Vec::from_iter(names)[..] {
             [only] => format!("`{only}` {one}"),
             [first, second] => format!("`{first}` and `{second}` {several}"),
-            ref all => format!("{} {} {several}", all.len(), self.words[0]),
+            ref all => format!("{} {} {several}", all.len(), self.words()[0]),
         }
     }
 
@@ -155,20 +156,7 @@ impl Victims<'_> {
         for row in &mut rows {
             row.is_detail |= is_detail;
         }
-        rows.extend(self.turning_point(&rows, others));
         rows
-    }
-
-    /// When the backlog of a single group was largest, if it then took a while to catch up.
-    fn turning_point(&self, own: &[Row], others: &[Row]) -> Option<Row> {
-        let ([subject @ Subject::Group(group)], [recovery]) = (&self.subjects[..], own) else {
-            return None;
-        };
-        let (_, at) = self.run.accounts().groups.get(group.index())?.peak_backlog;
-        let is_new = others.iter().any(|it| !it.is_command && it.at < at);
-        let text = self.subject(&[*subject], ["begins", "begin"]) + " to catch up";
-        (is_new && at + RECOVERY < recovery.at && recovery.at < self.run.now())
-            .then(|| Row::new(at, Kind::Step, &text).detail_if(true))
     }
 
     /// When their trouble in a period ended, with those for which it did at about that time. That
@@ -219,20 +207,17 @@ impl Victims<'_> {
         // A group is observed once a second, and was still behind at the end of its period.
         let is_group = matches!(subjects[0], Subject::Group(_));
         let at = to + if is_group { PRECISION } else { SimSpan::ZERO };
-        let reason = if is_group {
-            self.timeout(problems, at)
-        } else {
-            self.reason(problems, at)
-        };
-        let reason = reason.filter(|_| has_recovered);
+        let reason = self
+            .reason(problems, at)
+            .filter(|_| has_recovered && !is_group);
 
         let subject = self.subject(subjects, ["has", "have"]);
-        let participle = self.words[1];
+        let participle = self.words()[1];
         if quiet < PRECISION {
             let text = format!("{subject} not {participle}");
             return Some(Row::new(now, Kind::Recovery, &text).detail_if(true));
         }
-        let is_detail = reason.is_none() || is_group;
+        let is_detail = reason.is_none();
         let text = format!("{subject} {participle}{}", reason.unwrap_or_default());
         has_recovered.then(|| Row::new(at, Kind::Recovery, &text).detail_if(is_detail))
     }
@@ -250,19 +235,6 @@ impl Victims<'_> {
         };
         let curves = self.run.insight().curves.producers.get(&producer);
         curves.is_some_and(|it| at < it.last_ack)
-    }
-
-    /// The timeout that has just ended the readers' wait for a transaction.
-    fn timeout(&self, problems: &[&TestedProblem], at: SimTime) -> Option<String> {
-        let waits = Symptom::Warning(WarningKind::ReadersWaitForTransaction);
-        problems.iter().find(|it| it.lead().symptom == waits)?;
-        let simulation = self.run.simulation();
-        let producers = simulation.config().producers.iter();
-        let ids = producers.filter_map(|it| it.client.transactional_id());
-        let mut aborts = ids.filter_map(|it| simulation.last_abort(it));
-        aborts
-            .any(|it| it.by == Some(EndedBy::Timeout) && it.at <= at && at <= it.at + RECOVERY)
-            .then(|| ", after a transaction timeout".to_owned())
     }
 
     /// The event in the cluster that has just ended the wait for a broker.

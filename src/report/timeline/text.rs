@@ -3,6 +3,7 @@
 use textwrap::core::display_width;
 
 use super::{Kind, Row, Timeline};
+use crate::sim::time::SimTime;
 use crate::text::wrap;
 
 /// The blanks between the text of a row and its verdict, at least.
@@ -53,7 +54,17 @@ impl Row {
 impl Timeline {
     /// Each row with its time and its symbol, and with its verdict at the right edge.
     pub(crate) fn lines(&self, columns: usize, is_ascii: bool) -> Vec<(Kind, String)> {
-        let times: Vec<_> = self.rows.iter().map(|it| self.clock.at(it.at)).collect();
+        self.lines_with(&|at| self.clock.at(at), columns, is_ascii)
+    }
+
+    /// The same with another format of the times.
+    pub(crate) fn lines_with(
+        &self,
+        time: &dyn Fn(SimTime) -> String,
+        columns: usize,
+        is_ascii: bool,
+    ) -> Vec<(Kind, String)> {
+        let times: Vec<_> = self.rows.iter().map(|it| time(it.at)).collect();
         let width = times.iter().map(String::len).max().unwrap_or(0);
         let room = columns.saturating_sub(width + 3).max(COLUMNS_MIN);
 

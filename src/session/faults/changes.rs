@@ -115,7 +115,9 @@ impl Session {
         let labels =
             labels.unwrap_or_else(|| labels_of_line(fault.summary.as_ref().unwrap_or(&fault.line)));
         // A fault that is there from the start describes the environment.
-        let is_fault = breaks(fault.repair()) && (fault.at > SimTime::ZERO || fault.end.is_some());
+        let is_event = fault.at > SimTime::ZERO || fault.end.is_some();
+        let resizes = matches!(fault.steps()[..], [Command::ResizeDisk(..)]);
+        let is_fault = breaks(fault.repair()) && is_event && !resizes;
         let lasts = is_fault && fault.remainder != Remainder::None;
         let to = fault.end.or(lasts.then_some(SimTime::NEVER));
 

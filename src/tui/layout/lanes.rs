@@ -202,7 +202,7 @@ impl Content {
 
         // What a small screen needs to tell an incident.
         self.grow_views(rows, 0);
-        rows.grow(Summary, self.summary + pairs / 2);
+        rows.grow(Summary, self.summary + pairs / 2 + self.overlaps.min(1));
         rows.grow(Markers, markers.min(self.markers_needed));
         rows.grow(Wait, 2);
         rows.grow(Fill, 2);

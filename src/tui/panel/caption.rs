@@ -7,6 +7,7 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use crate::insight::observation::events::log::Marker;
+use crate::report::timeline;
 use crate::session::Session;
 use crate::sim::fact::Fact;
 use crate::sim::time::{SimSpan, SimTime};
@@ -32,8 +33,8 @@ const LIFETIME: SimSpan = SimSpan::from_seconds(30);
 const GRACE: SimSpan = SimSpan::from_seconds(2);
 /// A longer caption is truncated.
 const ROWS_MAX: u16 = 3;
-/// A demo has the line of the footer too.
-const DEMO_ROWS_MAX: u16 = ROWS_MAX + 1;
+/// A demo has the line of the footer too, and one for its figures.
+const DEMO_ROWS_MAX: u16 = ROWS_MAX + 2;
 /// The band's height without narration.
 pub fn lines(model: &Model, width: u16) -> u16 {
     tour_rows(model).max(reserved_rows(model, width))
@@ -267,12 +268,11 @@ pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
         cue.map(|it| (it.at, it.words(scene))),
     ];
     let (at, event) = events.into_iter().flatten().max_by_key(|it| it.0)?;
-    let history = scene.history().filter(|_| !scene.is_secret());
-    let recovery = history.and_then(|it| it.recovery(scene.now()));
-    Some(match recovery.filter(|&it| at < it) {
-        Some(at) => timed(scene, at, "recovered"),
-        None => timed(scene, at, &event),
-    })
+    // Only a new fault or command is more important than the recovery.
+    let recovery = timeline::latest_recovery(scene.session)
+        .filter(|row| !scene.is_secret() && past().all(|it| it.from <= row.at));
+    let (at, event) = recovery.map_or((at, event), |it| (it.at, it.text));
+    Some(timed(scene, at, &event))
 }
 
 fn timed(scene: &Scene<'_>, at: SimTime, event: &str) -> String {

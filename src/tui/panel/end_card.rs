@@ -37,7 +37,7 @@ pub(crate) fn height(scene: &Scene<'_>, screen: Rect) -> u16 {
     let width = screen.width.saturating_sub(AROUND_CELLS);
     // The tallest evidence counts, so that the panes stay still while the selection moves.
     let evidence = (0..card.choices.len()).map(|index| evidence(theme, card, index, width).len());
-    let lines = summary(theme, card, width, usize::MAX).len()
+    let lines = summary(scene, card, width, usize::MAX).len()
         + card.choices.len()
         + evidence.max().unwrap_or(0);
     u16::try_from(lines + 2)
@@ -51,13 +51,13 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
     };
     let theme = scene.theme();
     if card.is_folded {
-        return draw_folded(theme, card, outline, buffer);
+        return draw_folded(scene, card, outline, buffer);
     }
     let area = inside(outline);
     Grid::new(theme, &[outline], Some(outline)).render(outline, buffer);
     (&title(scene, card, area.width)).render(outline, buffer);
     let room = usize::from(area.height).saturating_sub(card.choices.len());
-    let mut lines = summary(theme, card, area.width, room);
+    let mut lines = summary(scene, card, area.width, room);
     truncate(&mut lines, room, theme);
     let selected = lines.len() + card.selected;
     lines.extend(choices(theme, card, area.width));
@@ -77,12 +77,13 @@ pub(crate) fn draw(scene: &Scene<'_>, outline: Rect, buffer: &mut Buffer) {
 }
 
 /// The main rows of the timeline, or else the result, above the selected choice.
-fn draw_folded(theme: &Theme, card: &EndCard, outline: Rect, buffer: &mut Buffer) {
+fn draw_folded(scene: &Scene<'_>, card: &EndCard, outline: Rect, buffer: &mut Buffer) {
+    let theme = scene.theme();
     let area = right_of(outline, 1);
     let room = usize::from(FOLDED_LINES - 1);
-    let mut lines = super::timeline::lines(theme, &card.timeline, area.width, room);
+    let mut lines = super::timeline::lines(scene, &card.timeline, area.width, room);
     if lines.is_empty() {
-        lines = summary(theme, card, area.width, room);
+        lines = summary(scene, card, area.width, room);
     }
     truncate(&mut lines, room, theme);
     lines.resize(room, Line::default());
@@ -121,7 +122,8 @@ fn title<'a>(scene: &Scene<'a>, card: &EndCard, width: u16) -> Title<'a> {
 }
 
 /// The lines above the choices. Its timeline is shortened if they are more than `most`.
-fn summary(theme: &Theme, card: &EndCard, width: u16, most: usize) -> Vec<Line<'static>> {
+fn summary(scene: &Scene<'_>, card: &EndCard, width: u16, most: usize) -> Vec<Line<'static>> {
+    let theme = scene.theme();
     if card.is_trying {
         return vec![
             theme
@@ -134,7 +136,7 @@ fn summary(theme: &Theme, card: &EndCard, width: u16, most: usize) -> Vec<Line<'
         let (result, others) = card.text.split_at(card.text.len().min(1));
         let mut lines: Vec<_> = result.iter().flat_map(paragraph).collect();
         let room = most.saturating_sub(lines.len());
-        lines.extend(super::timeline::lines(theme, &card.timeline, width, room));
+        lines.extend(super::timeline::lines(scene, &card.timeline, width, room));
         lines.extend(others.iter().flat_map(paragraph));
         return lines;
     };

@@ -250,9 +250,10 @@ pub(crate) fn draw(scene: &Scene<'_>, header: Rect, buffer: &mut Buffer) {
     let alarm = playbook::alarm(scene).or_else(|| alterations(scene));
     let mut right = state(scene);
     let is_crowded = alarm.is_some() || right.width() > STATE_CELLS_USUAL;
-    let is_wide = !is_crowded || area.width >= WIDE_CELLS_MIN;
+    let is_wide = area.width >= WIDE_CELLS_MIN || !(is_crowded || scene.demo().is_some());
     let speed = speed(scene);
-    if speed.width() > 0 {
+    // The title of a demo matters more than the speed of its second run.
+    if speed.width() > 0 && (is_wide || scene.demo().is_none() || right.width() == 0) {
         right.push_span(Span::raw("   "));
         // The first two spans are the speed that was asked for.
         let spans = if is_wide { usize::MAX } else { 2 };

@@ -7,8 +7,9 @@ use ratatui::text::Line;
 use crate::report::timeline::{Kind, Timeline};
 use crate::tui::layout::right_of;
 use crate::tui::scene::Scene;
+use crate::tui::style::clock::RunClock;
 use crate::tui::style::text;
-use crate::tui::style::theme::{Charset, Theme};
+use crate::tui::style::theme::Charset;
 
 /// On a wider screen, a verdict would be far from its row.
 const CELLS_MAX: u16 = 120;
@@ -17,11 +18,12 @@ const PANE_LINES: u16 = 16;
 
 /// With more than `most` lines, the steps are left out, and the recoveries but for the last.
 pub(super) fn lines(
-    theme: &Theme,
+    scene: &Scene<'_>,
     timeline: &Timeline,
     width: u16,
     most: usize,
 ) -> Vec<Line<'static>> {
+    let theme = scene.theme();
     let styles = theme.styles;
     let style = |kind| match kind {
         Kind::Cause => styles.chart.fault,
@@ -32,8 +34,9 @@ pub(super) fn lines(
     for row in &mut timeline.rows {
         row.text.retain(|it| it != '`');
     }
-    let lay_out =
-        |it: &Timeline| it.lines(width.min(CELLS_MAX).into(), theme.charset == Charset::Ascii);
+    let time = |at| RunClock::of(scene.session).tenths(at);
+    let is_ascii = theme.charset == Charset::Ascii;
+    let lay_out = |it: &Timeline| it.lines_with(&time, width.min(CELLS_MAX).into(), is_ascii);
     let mut lines = lay_out(&timeline);
     if lines.len() > most {
         let recoveries = timeline.rows.iter().filter(|it| it.kind == Kind::Recovery);
@@ -61,7 +64,7 @@ pub(in crate::tui) fn band(scene: &Scene<'_>, screen: Rect) -> Vec<Line<'static>
     };
     let theme = scene.theme();
     let most = usize::from(screen.height.saturating_sub(PANE_LINES));
-    let mut lines = lines(theme, timeline, screen.width.saturating_sub(2), most);
+    let mut lines = lines(scene, timeline, screen.width.saturating_sub(2), most);
     super::end_card::truncate(&mut lines, most, theme);
     lines
 }

@@ -118,7 +118,13 @@ impl Scene<'_> {
             } else if let Some(timeline) = &self.model.picture {
                 timeline.marked(self.session.all_changes())
             } else {
-                self.session.all_changes()
+                let mut changes = self.session.all_changes();
+                for change in changes.iter_mut().filter(|it| !it.is_fault) {
+                    change.is_action = self
+                        .demo()
+                        .is_some_and(|it| it.actions.contains(&change.from));
+                }
+                changes
             }
         })
     }

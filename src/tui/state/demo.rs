@@ -2,6 +2,7 @@
 //! changes.
 
 use crate::compact::SortedMap;
+use crate::sim::time::SimTime;
 use crate::tui::state::zoom::TimeWindow;
 
 const CAPTION_LINES_MIN: u16 = 2;
@@ -19,6 +20,8 @@ pub(crate) struct Demo {
     pub(crate) pairs_partition: bool,
     /// Whether a transaction is a part of the incident, so that its lanes come before others.
     pub(crate) needs_markers: bool,
+    /// The times of the commands that the timeline counts as actions.
+    pub(crate) actions: Vec<SimTime>,
     /// What the header calls the second run.
     pub(crate) second_run: &'static str,
 }
@@ -31,6 +34,7 @@ impl Demo {
             differences: None,
             pairs_partition: false,
             needs_markers,
+            actions: Vec::new(),
             second_run: "",
         }
     }

@@ -85,7 +85,7 @@ fn only_the_partitions_of_a_stalled_member_are_marked_and_only_while_it_stalls()
     let stage = with_fault("consumer pause mail/2 --for 25s", MEDIUM).at(19.0);
     let stage = stage.lacks("not read").at(44.0);
     assert_eq!(stage.text().matches("not read by mail").count(), 2);
-    stage.at(70.0).lacks("not read").shows("s recovered");
+    stage.at(70.0).lacks("not read").shows("has caught up");
 }
 
 #[test]

@@ -12,6 +12,7 @@ use crate::tui::widget::lane::{Bars, Scale};
 
 /// The least top of the scale, in seconds.
 const TOP_MIN: f64 = 10.0;
+const QUANTILES: [(&str, f64); 3] = [("p50 ", 0.5), (" p99 ", 0.99), (" max ", 1.0)];
 
 /// The top of a logarithmic scale that holds this many seconds.
 pub(super) fn top(seconds: f64) -> f64 {
@@ -38,7 +39,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
         ..Bars::new(theme, values, Scale::Logarithmic(top))
     };
 
-    let mut text = vec![percentiles(theme, &latency)];
+    let mut text = vec![percentiles(theme, &latency, &QUANTILES)];
     for (late, label) in [
         (latency.backlog, "late before send()"),
         (latency.late, "late"),
@@ -60,6 +61,7 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     ];
     Lanes {
         all: vec![Lane {
+            result: Some(percentiles(theme, &latency, &QUANTILES[1..2])),
             is_list: !scene.is_expanded(),
             unit: Some(number::latency),
             ..Lane::new("latency", text, Plot::Bars(bars))
@@ -69,12 +71,12 @@ pub(in crate::tui::panel) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     }
 }
 
-fn percentiles(theme: &Theme, latency: &Distribution<'_>) -> Line<'static> {
+fn percentiles(theme: &Theme, latency: &Distribution<'_>, of: &[(&str, f64)]) -> Line<'static> {
     let mut line = Line::default();
-    for (name, quantile) in [("p50 ", 0.5), (" p99 ", 0.99), (" max ", 1.0)] {
+    for &(name, quantile) in of {
         let value = latency.quantile(quantile);
         let value = value.map_or(theme.glyphs.none.to_owned(), number::span);
-        line.push_span(theme.dim(name));
+        line.push_span(theme.dim(name.to_owned()));
         line.push_span(Span::styled(value, theme.styles.text.strong));
     }
     line

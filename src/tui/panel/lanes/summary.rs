@@ -195,7 +195,7 @@ pub(crate) fn lanes(scene: &Scene<'_>) -> u16 {
 pub(super) fn read(scene: &Scene<'_>, space: Space) -> Lanes {
     let rows = rows(scene);
     let spare = space.rows.saturating_sub(1 + rows.len() as u16);
-    let pairs = 2 * u16::from(scene.is_comparison());
+    let pairs = (1 + u16::from(spare > 2)) * u16::from(scene.is_comparison());
     let height = 1 + faults::overlaps(scene).min(spare.saturating_sub(pairs));
     let mut lanes = vec![faults::lane(scene, space, height)];
 

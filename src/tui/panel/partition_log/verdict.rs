@@ -297,7 +297,7 @@ fn counted(log: &Log<'_>, kind: SiteKind, (records, places): (u64, usize)) -> Ve
         }
         SiteKind::Deduplicated => (
             number::plural(records, "retry deduplicated", "retries deduplicated"),
-            "the broker recognized the retry".to_owned(),
+            "stored only once".to_owned(),
         ),
     };
     let extent = if places > 1 { " from here on" } else { "" };

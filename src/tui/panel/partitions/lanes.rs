@@ -458,8 +458,11 @@ impl<'a> Reader<'a> {
             line.push_span(Span::styled(text, theme.styles.tone.bad));
         } else if let Some(group) = self.absent_reader(unit) {
             let name = text::visible(names::group(self.scene.config(), group));
-            let text = Some(format!("not read by {name}")).filter(|it| text::width(it) <= cells);
-            let text = text.unwrap_or_else(|| "not read".to_owned());
+            // The rate would read as the number of unread records.
+            line.spans.pop();
+            let text = format!(" {} not read by {name}", theme.glyphs.alert);
+            let text = Some(text).filter(|it| text::width(it) <= cells + RATE_CELLS + 1);
+            let text = text.unwrap_or_else(|| format!(" {} not read", theme.glyphs.alert));
             line.push_span(Span::styled(text, theme.styles.tone.warn));
         } else {
             let has_note = NOTE_CELLS + BAR_CELLS_BESIDE_NOTE <= cells;

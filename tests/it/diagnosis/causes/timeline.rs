@@ -147,6 +147,11 @@ impl Incident {
             counts(|it| it["leader"].is_null())
         } else if has("keeps its partitions") {
             now["consumers"]["readers"]["members"] == 1 && lag(&now) > 5.0 * RATE
+        } else if has("the group removes `readers") {
+            // The crash is this far back, with the default `session.timeout.ms`.
+            let silence = at - self.timeline[0].0 as f64;
+            let members = |report: &Value| number(&report["consumers"]["readers"]["members"]);
+            (42.0..=45.1).contains(&silence) && members(&now) < members(&before)
         } else if has("`readers` falls behind") {
             // A healthy lag is at most the 5 s between two commits.
             lag(&self.until(at - 6.0)) <= 6.0 * RATE && lag(&self.until(at + 7.0)) > 6.0 * RATE

@@ -215,10 +215,7 @@ fn a_shorter_transaction_timeout_pairs_the_readers_wait_and_not_the_equal_harm()
     );
     let line = "own.toml --fix producer.b.config.transaction.timeout.ms=5000";
     let recording = record(&folder, line);
-    assert_tells(
-        &recording,
-        &["g has caught up, after a transaction timeout"],
-    );
+    assert_tells(&recording, &["transaction b times out and is aborted"]);
 
     let last = last_screen(&recording);
     let [before, after] =
@@ -433,9 +430,40 @@ fn a_dead_consumer_is_told_with_its_recovery_and_its_fix() {
         &recording,
         &[
             "consumer crash g/2",
+            "the group removes g/2: session.timeout.ms is up",
             "g has caught up",
             "session.timeout.ms 45 s → 10 s",
             "peak unread",
         ],
     );
+}
+
+#[test]
+fn a_link_that_is_back_long_before_its_traffic_is_explained() {
+    // TCP doubles its wait from 200 ms, so it tries again 12.6 s and 25.4 s after the cut.
+    let text = OUTAGE
+        .replace("broker kill 2", "link cut shop *")
+        .replace("'40s'", "'60s'");
+    let recording = record(&folder_with(&text), "own.toml --auto --to 60s");
+    assert_tells(
+        &recording,
+        &[
+            "25.0s the link is back, but TCP has backed off",
+            "has recovered",
+        ],
+    );
+}
+
+#[test]
+fn the_price_of_a_fix_is_among_its_closing_figures() {
+    let folder = folder_with(&format!(
+        "{}scenario.duration = '70s'
+        timeline = [{{ at = '15s', do = 'consumer pause g/2 --for 30s' }}]",
+        QUIET
+            .replace("name = 't'", "name = 't', partitions = 2")
+            .replace("topic = 't' }]\n", "topic = 't', members = 2 }]\n")
+    ));
+    let recording = record(&folder, "own.toml --auto");
+    // The group forms, removes the paused member, and takes it back.
+    assert_tells(&recording, &["rebalances 1 → 3 (worse)"]);
 }

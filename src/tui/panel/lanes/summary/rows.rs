@@ -5,6 +5,7 @@ use super::{Reader, Row};
 use crate::insight::measurement::accounts::thresholds::{STALL, WAIT_COST};
 use crate::insight::measurement::accounts::{Health, ProducerAccount, simulated};
 use crate::insight::measurement::impact::{Impact, Point, Track};
+use crate::insight::observation::events::message::count;
 use crate::insight::observation::load_scale::scheduled_rate;
 use crate::insight::observation::metrics::series::Bucket;
 use crate::insight::observation::names;
@@ -24,13 +25,15 @@ fn with_subject(text: String, subject: Option<&str>) -> Vec<String> {
     named.into_iter().chain([text]).collect()
 }
 
-/// Ever fewer of the clauses, with the number of those left out: `9 lost, 4 failed +2`.
+/// Ever fewer of the clauses, with the number of those left out: `9 lost +2 kinds`, `9 lost +2`.
 fn lists(clauses: &[String]) -> Vec<String> {
-    let list = |count: usize| match clauses.len() - count {
-        0 => clauses.join(", "),
-        more => format!("{} +{more}", clauses[..count].join(", ")),
+    let forms = |shown: usize| {
+        let [first, more] = [&clauses[..shown], &clauses[shown..]];
+        let long = format!("{} +{}", first.join(", "), count(more.len() as u64, "kind"));
+        [long, format!("{} +{}", first.join(", "), more.len())]
     };
-    (1..=clauses.len()).rev().map(list).collect()
+    let shorter = (1..clauses.len()).rev().flat_map(forms);
+    [clauses.join(", ")].into_iter().chain(shorter).collect()
 }
 
 fn seconds(point: Point) -> String {

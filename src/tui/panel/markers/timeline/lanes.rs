@@ -126,13 +126,9 @@ fn readers_wait(scene: &Scene<'_>, space: Space) -> Lane {
         ..Bars::new(theme, values, lane::Scale::Linear(nice_top(longest)))
     };
     let line = |label, text: &str| marked(theme, label, Some(impact(longest)), text);
-    let (text, result) = match longest {
-        0.0 => ("no long wait".to_owned(), None),
-        _ => {
-            let wait = number::latency(longest);
-            (format!("waited {wait}"), Some(line("waited", &wait)))
-        }
-    };
+    let wait = (longest > 0.0).then(|| number::latency(longest));
+    let result = wait.as_ref().map(|it| line("waited", it));
+    let text = wait.map_or_else(|| "no long wait".to_owned(), |it| format!("waited {it}"));
     Lane {
         result,
         ..Lane::new("readers", vec![line("readers", &text)], Plot::Bars(bars))
