@@ -60,18 +60,15 @@ impl Insight {
         periods.map_or(&[], Periods::all)
     }
 
-    /// The producer or group whose trouble ended last, and when.
-    pub(crate) fn last_trouble(&self) -> Option<(SimTime, Subject)> {
+    /// When the last trouble of each producer and group ended.
+    pub(crate) fn last_troubles(&self) -> impl Iterator<Item = (SimTime, Subject)> + '_ {
         let producers = self
             .curves
             .producers
             .keys()
             .map(|&it| Subject::Producer(it));
-        let groups = self.config.group_indices().map(Subject::Group);
-        let ends = producers
-            .chain(groups)
-            .filter_map(|it| Some((self.trouble_of(it).last()?.to, it)));
-        ends.max_by_key(|it| it.0)
+        let all = producers.chain(self.config.group_indices().map(Subject::Group));
+        all.filter_map(|it| Some((self.trouble_of(it).last()?.to, it)))
     }
 
     /// Records the dashboard's history from the sample at `start` on, unless it already does.

@@ -138,7 +138,7 @@ impl Figures {
     }
 
     /// A clause for each figure that differs, the gains first. Of the measured `effects`, a
-    /// lesson's own measure leads, and a price that no figure has comes last.
+    /// lesson's own measure leads. Last come a price that no figure has and the harms that remain.
     pub(super) fn changes(
         &self,
         after: &Self,
@@ -174,7 +174,18 @@ impl Figures {
                 format!("{label} {old} {arrow} `{new}`")
             }
         };
-        rows.map(clause).collect()
+        let mut clauses: Vec<_> = rows.map(clause).collect();
+        if !clauses.is_empty() {
+            let differing = self.differing(after);
+            let harms = after
+                .notable()
+                .filter(|it| matches!(it.kind, Kind::Records(_)));
+            let left = harms.filter(|it| !differing.contains(&it.kind));
+            clauses.extend(
+                left.map(|it| format!("{} still {}", it.kind.label(), it.kind.show(it.amount))),
+            );
+        }
+        clauses
     }
 }
 

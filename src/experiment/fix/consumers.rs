@@ -40,7 +40,7 @@ impl Workload {
         let members: Vec<_> = config
             .consumers
             .iter()
-            .filter(|it| it.group == group)
+            .filter(|it| it.group == group && !it.is_reserved)
             .collect();
         draft.topics.clone_from(&members.first()?.topics);
         let partitions: u32 = draft

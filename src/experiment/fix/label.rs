@@ -196,7 +196,7 @@ impl Fix {
         let new = new.unwrap_or_default();
         match old.filter(|it| *it != new) {
             Some(old) => format!("{} {old} {arrow} {new}", code(key)),
-            None => format!("{} at {new}", code(key)),
+            None => format!("{} set to {new}", code(key)),
         }
     }
 

@@ -341,7 +341,10 @@ impl<'a> Scale<'a> {
         };
         // Records that get through at last reach their readers as a backlog, which is no cost.
         let [fewer, more] = runs.map(|it| it.measures.value(Measure::Consumed).unwrap_or(0.0));
+        // Those that a group reads again are consumed too, but nothing has held them back.
+        let fall = |it| self.value(it, runs[0]) - self.value(it, runs[1]);
         let is_released = figure.is_about_readers()
+            && (0.0 < fall(Figure::ReadersWait) || second < fall(Figure::Missed))
             && !effect.is_gain()
             && !self.hits_consumers()
             && fewer + records(0.01) < more;

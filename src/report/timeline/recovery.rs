@@ -1,5 +1,7 @@
 //! When the victims of a run's problems recovered, and when they relapsed.
 
+use std::mem::discriminant;
+
 use super::{Kind, Row};
 use crate::compact::{Sort, SortedMap, SortedSet};
 use crate::experiment::replay::problem::TestedProblem;
@@ -26,12 +28,17 @@ struct Victims<'a> {
 
 /// The end of the latest trouble of any client, or at the end of a run its lack of one.
 pub(crate) fn latest(run: &Session) -> Option<Row> {
-    let (to, subject) = run.insight().last_trouble()?;
-    let victims = Victims {
-        run,
-        subjects: vec![subject],
-    };
-    let row = victims.ending(&[], to, &[subject])?;
+    let ends = || run.insight().last_troubles();
+    let (to, last) = ends().max_by_key(|it| it.0)?;
+    let is_open = |to| run.now().since(to) < PRECISION;
+    let alike = ends().filter(|(end, it)| {
+        to <= *end + RECOVERY
+            && is_open(*end) == is_open(to)
+            && discriminant(it) == discriminant(&last)
+    });
+    let subjects = alike.map(|it| it.1).collect();
+    let victims = Victims { run, subjects };
+    let row = victims.ending(&[], to, &victims.subjects)?;
     (run.is_over() || RECOVERY <= run.now().since(to)).then_some(row)
 }
 

@@ -267,11 +267,11 @@ pub(crate) fn latest_event(scene: &Scene<'_>) -> Option<String> {
         ended.map(|(at, change)| (at, format!("ended: {}", change.labels[0]))),
         cue.map(|it| (it.at, it.words(scene))),
     ];
-    let (at, event) = events.into_iter().flatten().max_by_key(|it| it.0)?;
+    let event = events.into_iter().flatten().max_by_key(|it| it.0);
     // Only a new fault or command is more important than the recovery.
     let recovery = timeline::latest_recovery(scene.session)
         .filter(|row| !scene.is_secret() && past().all(|it| it.from <= row.at));
-    let (at, event) = recovery.map_or((at, event), |it| (it.at, it.text));
+    let (at, event) = recovery.map(|it| (it.at, it.text)).or(event)?;
     Some(timed(scene, at, &event))
 }
 

@@ -333,6 +333,10 @@ impl Incident<'_> {
                 let is_clone = config.original_of(producer) != producer;
                 is_clone || self.is_ailing(Peer::Producer(producer), at)
             }
+            [Command::Consumer(member, ConsumerFault::Crash)] => {
+                self.is_ailing(Peer::Group(config.consumers[member.index()].group), at)
+            }
+            [Command::Group(group, ConsumerFault::Crash)] => self.is_ailing(Peer::Group(group), at),
             _ => !self.is_injected(command),
         }
     }

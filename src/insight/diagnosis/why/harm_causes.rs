@@ -391,16 +391,25 @@ impl Context<'_> {
     }
 
     fn loss(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
+        const LEADER_ONLY: &str =
+            "with acks=1, the leader acknowledges records that its followers lack";
         let acks = self.simulation.client_settings(producer).acks();
         let truncated = evidence.truncated.filter(|&(_, at)| {
             acks != Some(Acks::None) || evidence.interrupted(None).is_none_or(|it| it.1 <= at)
         });
         let Some((partition, _)) = truncated else {
-            let text = "with acks=0, a record counts as delivered once it is written to the socket";
             let cause = self
                 .earlier_fault(producer, evidence)
                 .or_else(|| self.silent_rejection(producer));
             let cause = cause.unwrap_or_else(|| self.current_delay_cause(producer));
+            let text = match acks {
+                Some(Acks::None) => {
+                    "with acks=0, a record counts as delivered once it is written to the socket"
+                }
+                // A replaced leader goes on acknowledging, and truncates its log only later.
+                Some(Acks::Leader) => LEADER_ONLY,
+                _ => return cause,
+            };
             return cause.after(Mechanism::WeakAcks, Link::now(text.to_owned()));
         };
         let view = self.simulation.partition_state(partition);
@@ -415,10 +424,7 @@ impl Context<'_> {
                 Mechanism::WeakAcks,
                 "with acks=0, the client waits for no replica",
             ),
-            Some(Acks::Leader) => because(
-                Mechanism::WeakAcks,
-                "with acks=1, the leader acknowledges records that its followers lack",
-            ),
+            Some(Acks::Leader) => because(Mechanism::WeakAcks, LEADER_ONLY),
             _ if settings.is_some_and(|it| it.unclean_leader_election) => because(
                 Mechanism::UncleanElection,
                 "unclean.leader.election.enable=true lets an out-of-sync replica lead",

@@ -4,8 +4,8 @@
 //! To add a metric, add an entry to a table in one of the submodules. Paths, wildcards,
 //! expectations, alerts, exports and `kdrill metrics` follow from it.
 //!
-//! If code refers to a metric, begin its entry with a variant's name. Read a JMX metric with `gauge`
-//! or `count` and its name, from which every naming profile derives its series.
+//! If code refers to a metric, begin its entry with a variant's name. Read a JMX metric with
+//! `gauge` or `count` and its name, from which every naming profile derives its series.
 
 /// Declares a table of metrics whose readers take a `$view`. An entry is
 /// `NAME UNIT DESCRIPTION => READER;`, and `needs` with a [`Needs`] can follow its unit.

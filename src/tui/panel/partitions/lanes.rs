@@ -452,18 +452,26 @@ impl<'a> Reader<'a> {
 
         let cells = self.space.text_cells.saturating_sub(line.width() as u16);
         let topic = self.topics.get(&unit[0].topic);
-        if let Some(forms) = self.failure(unit) {
-            let fitting = forms.iter().find(|it| text::width(it) <= cells);
-            let text = fitting.unwrap_or(&forms[1]).clone();
-            line.push_span(Span::styled(text, theme.styles.tone.bad));
-        } else if let Some(group) = self.absent_reader(unit) {
+        let unread = self.absent_reader(unit).map(|group| {
             let name = text::visible(names::group(self.scene.config(), group));
-            // The rate would read as the number of unread records.
+            (
+                [format!("not read by {name}"), "not read".to_owned()],
+                Impact::Cost,
+            )
+        });
+        if let Some((forms, impact)) = self
+            .failure(unit)
+            .map(|it| (it, Impact::Problem))
+            .or(unread)
+        {
+            // The rate would read as the number of those records.
             line.spans.pop();
-            let text = format!(" {} not read by {name}", theme.glyphs.alert);
-            let text = Some(text).filter(|it| text::width(it) <= cells + RATE_CELLS + 1);
-            let text = text.unwrap_or_else(|| format!(" {} not read", theme.glyphs.alert));
-            line.push_span(Span::styled(text, theme.styles.tone.warn));
+            let (glyph, style) = appearance(theme, impact);
+            let fitting = forms
+                .iter()
+                .find(|it| text::width(it) + 2 <= cells + RATE_CELLS);
+            let text = format!(" {glyph} {}", fitting.unwrap_or(&forms[1]));
+            line.push_span(Span::styled(text, style));
         } else {
             let has_note = NOTE_CELLS + BAR_CELLS_BESIDE_NOTE <= cells;
             let bar = BarRow {

@@ -56,7 +56,7 @@ fn an_outage_is_told_through_its_recovery_and_then_played_with_its_fix() {
             "is full, so send() blocks and records are never sent",
             "shop has recovered",
             "again, with buffer.memory 512 KiB →",
-            "With buffer.memory 512 KiB →",
+            "Fix: buffer.memory 512 KiB →",
         ],
     );
 
@@ -151,7 +151,12 @@ fn the_scenario_can_caption_the_second_run() {
     let recording = record(&folder, "own.toml --auto");
     assert_tells(
         &recording,
-        &["(the cause)", "Fix:", "The buffer holds.", "With buffer"],
+        &[
+            "(the cause)",
+            "Fix:",
+            "The buffer holds.",
+            "Fix: buffer.memory",
+        ],
     );
 
     let markers = recording.markers.iter();
@@ -429,7 +434,7 @@ fn a_dead_consumer_is_told_with_its_recovery_and_its_fix() {
     assert_tells(
         &recording,
         &[
-            "consumer crash g/2",
+            "▼ consumer crash g/2",
             "the group removes g/2: session.timeout.ms is up",
             "g has caught up",
             "session.timeout.ms 45 s → 10 s",
@@ -466,4 +471,15 @@ fn the_price_of_a_fix_is_among_its_closing_figures() {
     let recording = record(&folder, "own.toml --auto");
     // The group forms, removes the paused member, and takes it back.
     assert_tells(&recording, &["rebalances 1 → 3 (worse)"]);
+}
+
+#[test]
+fn a_harm_that_a_change_leaves_is_among_its_closing_figures() {
+    let oversized = "[[producer]]
+        name = 'scans'
+        config.max.request.size = 500
+        load = [{ topic = 'orders', rate = 10, count = 20, value.bytes = 1000 }]";
+    let folder = folder_with(&format!("{OUTAGE}\n{oversized}"));
+    let line = "own.toml --auto --fix producer.shop.config.buffer.memory=4194304";
+    assert_tells(&record(&folder, line), &[" still 20"]);
 }

@@ -28,7 +28,7 @@ pub(crate) struct ProducerLatency {
     pub(crate) late: Late,
     max: SimSpan,
     /// The records that reached `send()` late, and their longest wait since the last sample.
-    backlog: Late,
+    pub(crate) backlog: Late,
     interval_backlog: SimSpan,
     /// The highest latency since the last sample, and whether a record was late.
     interval_max: SimSpan,

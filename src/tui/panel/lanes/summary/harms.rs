@@ -47,6 +47,12 @@ impl Harms {
         let session = scene.session;
         let (total, impact) = total_account(scene, history);
         let late = history.producers.values().map(|it| it.late).sum();
+        let latencies = &session.insight().latency().by_record;
+        let own = history
+            .producers
+            .keys()
+            .filter_map(|&it| latencies.producer(it));
+        let backlogged = own.map(|it| it.backlog.records).sum();
         let deleted = session.simulation().records_deleted();
         // Until the run ends, a pending record is only late, and a queued one can still be sent.
         let (pending, queued) = if session.is_over() {
@@ -76,12 +82,13 @@ impl Harms {
             (Outcome::Pending, pending),
             (Outcome::Queued, queued),
             (Outcome::Late, late),
+            (Outcome::Measured(Measure::Backlogged), backlogged),
         ];
 
         let counts = measured.into_iter().chain(others);
         Self {
             counts: counts.filter(|&(_, count)| count > 0).collect(),
-            impact: impact.max(Impact::of(is_gone, late > 0)),
+            impact: impact.max(Impact::of(is_gone, late + backlogged > 0)),
             total,
         }
     }
