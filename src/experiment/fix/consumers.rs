@@ -25,6 +25,8 @@ struct Workload {
     /// The path of its first `[[consumer]]` table, unless others could differ from it.
     table: Option<String>,
     members: u64,
+    /// Whether a deploy has added some of them.
+    is_scaled_out: bool,
     partitions: u64,
     /// In records per second: the peak of one partition, and what one member processes.
     inflow: f64,
@@ -40,7 +42,7 @@ impl Workload {
         let members: Vec<_> = config
             .consumers
             .iter()
-            .filter(|it| it.group == group && !it.is_reserved)
+            .filter(|it| it.group == group)
             .collect();
         draft.topics.clone_from(&members.first()?.topics);
         let partitions: u32 = draft
@@ -55,6 +57,7 @@ impl Workload {
         Some(Self {
             table: tables.pop().filter(|_| tables.is_empty()),
             members: members.len() as u64,
+            is_scaled_out: members.iter().any(|it| it.is_reserved),
             partitions: partitions.into(),
             inflow: draft
                 .topics
@@ -101,6 +104,7 @@ pub(super) fn more_consumers(draft: &mut Draft<'_>) {
         partitions,
         inflow,
         rate,
+        ..
     }) = Workload::of(draft)
     else {
         return;
@@ -118,10 +122,15 @@ pub(super) fn more_partitions(draft: &mut Draft<'_>) {
         partitions,
         inflow,
         rate,
+        is_scaled_out,
     }) = Workload::of(draft)
     else {
         return;
     };
+    // The added members can keep up, and only came late.
+    if is_scaled_out && inflow < rate {
+        return;
+    }
     let needed = ample(inflow * partitions as f64 / rate);
     if let [topic] = draft.topics[..]
         && (partitions + 1..=MEMBERS_MAX).contains(&needed)

@@ -5,7 +5,7 @@ use super::{Kind, Row};
 use crate::experiment::replay::problem::TestedProblem;
 use crate::insight::diagnosis::triage::Symptom;
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
-use crate::insight::measurement::impact::{Impact, Period, RECOVERY};
+use crate::insight::measurement::impact::{Impact, PRECISION, Period, RECOVERY};
 use crate::insight::observation::names;
 use crate::session::Session;
 use crate::sim::command::{Command, LinkFault};
@@ -63,7 +63,7 @@ fn removal(run: &Session, group: GroupIndex, trouble: Period) -> Option<Row> {
     let markers = run.insight().log().markers();
     let mut during = markers
         .iter()
-        .filter(|it| (trouble.from..=trouble.to).contains(&it.at));
+        .filter(|it| (trouble.from..=trouble.to + PRECISION).contains(&it.at));
     let (at, consumer, timeout) = during.find_map(|it| {
         let (consumer, timeout) = match it.fact {
             Fact::MemberLeft {

@@ -208,10 +208,11 @@ impl<'a> LanePane<'a> {
             share_rows(&mut content.all, area.height);
         }
 
+        let fits = |it: &Line<'_>| it.width() <= space.text_cells.into();
         for lane in &mut content.all {
             if let Some(brief) = lane.brief.take_if(|_| lane.text.len() > lane.height.into()) {
                 lane.text = vec![brief];
-            } else {
+            } else if lane.text.iter().all(fits) {
                 lane.in_full.clear();
             }
         }

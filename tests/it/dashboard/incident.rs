@@ -247,6 +247,6 @@ fn esc_closes_the_log_that_enter_has_opened() {
 fn records_that_waited_in_the_application_stay_among_the_harmed() {
     let load = "{ topic = 't', rate = 50, await = 'each', pacing = 'open' }";
     let text = scenario(70, load, "", "link delay app * 40ms --for 15s");
-    let stage = open(&text, MEDIUM).at(70.0);
+    let stage = open(&text, (80, 24)).at(70.0);
     stage.shows("late before send()").shows("has recovered");
 }

@@ -361,7 +361,7 @@ fn a_broker_that_stops_without_a_fault_is_named_and_a_paused_leader_is_marked() 
         timeline = [{ at = '5s', do = 'broker pause 2' }]";
     let screen = open(&text(paused), MEDIUM).at(8.0).text();
     assert!(
-        regex("t-0 +✗0 broker 2 paused").is_match(&screen),
+        regex("t-0 +✗ broker 2 paused").is_match(&screen),
         "{screen}"
     );
 }

@@ -20,6 +20,8 @@ pub(crate) struct ProducerHistory {
     pub(crate) periods: Periods,
     /// Its late records, with those that still waited at the last whole second.
     pub(crate) late: u64,
+    /// Those that reached `send()` late.
+    pub(crate) backlogged: u64,
     /// The highest latency beyond `linger.ms`, between its start-up and the first command.
     usual: Option<SimSpan>,
     /// At the previous sample.
@@ -70,6 +72,7 @@ impl ProducerHistory {
             fill: Track::new(tick, buckets),
             periods: Periods::default(),
             late: 0,
+            backlogged: 0,
             usual: None,
             harmed: 0,
             queued: 0,
@@ -122,6 +125,7 @@ impl ProducerHistory {
         counts_waiting: bool,
     ) {
         let measured = accounts.latencies.producer(producer);
+        self.backlogged = measured.map_or(0, |it| it.backlog.records);
         // The records of a producer without a rate limit are never delayed.
         self.late = match measured.filter(|_| !self.periods.all().is_empty()) {
             None => 0,

@@ -452,18 +452,13 @@ impl<'a> Reader<'a> {
 
         let cells = self.space.text_cells.saturating_sub(line.width() as u16);
         let topic = self.topics.get(&unit[0].topic);
+        let failure = self.failure(unit).map(|it| (it, Impact::Problem));
         let unread = self.absent_reader(unit).map(|group| {
             let name = text::visible(names::group(self.scene.config(), group));
-            (
-                [format!("not read by {name}"), "not read".to_owned()],
-                Impact::Cost,
-            )
+            let forms = [format!("not read by {name}"), "not read".to_owned()];
+            (forms, Impact::Cost)
         });
-        if let Some((forms, impact)) = self
-            .failure(unit)
-            .map(|it| (it, Impact::Problem))
-            .or(unread)
-        {
+        if let Some((forms, impact)) = failure.or(unread) {
             // The rate would read as the number of those records.
             line.spans.pop();
             let (glyph, style) = appearance(theme, impact);

@@ -435,7 +435,6 @@ fn a_dead_consumer_is_told_with_its_recovery_and_its_fix() {
         &recording,
         &[
             "▼ consumer crash g/2",
-            "the group removes g/2: session.timeout.ms is up",
             "g has caught up",
             "session.timeout.ms 45 s → 10 s",
             "peak unread",
@@ -478,8 +477,21 @@ fn a_harm_that_a_change_leaves_is_among_its_closing_figures() {
     let oversized = "[[producer]]
         name = 'scans'
         config.max.request.size = 500
-        load = [{ topic = 'orders', rate = 10, count = 20, value.bytes = 1000 }]";
+        load = [{ topic = 'orders', rate = 10, records = 20, value.bytes = 1000 }]";
     let folder = folder_with(&format!("{OUTAGE}\n{oversized}"));
     let line = "own.toml --auto --fix producer.shop.config.buffer.memory=4194304";
     assert_tells(&record(&folder, line), &[" still 20"]);
+}
+
+#[test]
+fn the_removal_of_a_dead_member_is_a_turning_point() {
+    let folder = folder_with(&format!(
+        "{}scenario.duration = '80s'
+        timeline = [{{ at = '15s', do = 'consumer crash g/2' }}]",
+        QUIET
+            .replace("name = 't'", "name = 't', partitions = 2")
+            .replace("topic = 't' }]\n", "topic = 't', members = 2 }]\n")
+    ));
+    let turn = "the group removes g/2: session.timeout.ms is up";
+    assert_tells(&record(&folder, "own.toml --auto"), &[turn, "caught up"]);
 }

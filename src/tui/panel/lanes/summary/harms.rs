@@ -47,12 +47,7 @@ impl Harms {
         let session = scene.session;
         let (total, impact) = total_account(scene, history);
         let late = history.producers.values().map(|it| it.late).sum();
-        let latencies = &session.insight().latency().by_record;
-        let own = history
-            .producers
-            .keys()
-            .filter_map(|&it| latencies.producer(it));
-        let backlogged = own.map(|it| it.backlog.records).sum();
+        let backlogged = history.producers.values().map(|it| it.backlogged).sum();
         let deleted = session.simulation().records_deleted();
         // Until the run ends, a pending record is only late, and a queued one can still be sent.
         let (pending, queued) = if session.is_over() {
