@@ -340,11 +340,13 @@ impl<'a> Scale<'a> {
             is_coarse: runs.iter().any(|it| it.is_coarse),
         };
         // Records that get through at last reach their readers as a backlog, which is no cost.
-        let [fewer, more] = runs.map(|it| it.measures.value(Measure::Consumed).unwrap_or(0.0));
-        // Those that a group reads again are consumed too, but nothing has held them back.
-        let fall = |it| self.value(it, runs[0]) - self.value(it, runs[1]);
+        let both = |measure| runs.map(|it| it.measures.value(measure).unwrap_or(0.0));
+        let [fewer, more] = both(Measure::Consumed);
+        // After a rebalance, a group also consumes more by reading records again.
+        let rereads = both(Measure::Rebalances)[0] < both(Measure::Rebalances)[1]
+            && self.missed(runs[0]) <= self.missed(runs[1]) + second as u64;
         let is_released = figure.is_about_readers()
-            && (0.0 < fall(Figure::ReadersWait) || second < fall(Figure::Missed))
+            && !rereads
             && !effect.is_gain()
             && !self.hits_consumers()
             && fewer + records(0.01) < more;

@@ -269,5 +269,8 @@ pub(crate) fn explain(
             chains.push([&[Link::new(Some(part.first), text)], part.cause.links()].concat());
         }
     }
+    if chains.is_empty() && question == Question::Partitions {
+        chains.extend(why::marked_partition(simulation, insight));
+    }
     chains
 }

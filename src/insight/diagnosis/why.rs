@@ -39,8 +39,9 @@ use std::sync::Arc;
 
 use crate::insight::Insight;
 use crate::insight::diagnosis::warning::{Subject, WarningKind};
+use crate::insight::measurement::impact::Impact;
 use crate::insight::measurement::obstacle::Obstacle;
-use crate::insight::observation::names::transactional_id;
+use crate::insight::observation::names::{self, transactional_id};
 use crate::sim::Simulation;
 use crate::sim::config::{Config, Peer};
 use crate::sim::fact::Fact;
@@ -275,6 +276,17 @@ pub(crate) fn with_diagnoses(
         return why(Question::Partitions, simulation, insight);
     }
     chains
+}
+
+/// A partition keeps its mark for a second, even if no record waits any more.
+pub(super) fn marked_partition(simulation: &Simulation, insight: &Insight) -> Option<Chain> {
+    let history = insight.lanes.as_deref()?;
+    let is_marked = |periods| history.current(periods) != Impact::None;
+    let mut delays = history.partitions.delays.iter();
+    let (&partition, _) = delays.find(|it| is_marked(it.1))?;
+    let name = names::partition(simulation.config(), partition);
+    let text = format!("{name} was slow or unavailable within the last second");
+    Some(vec![Link::now(text)])
 }
 
 /// The cause of a producer's current delay.

@@ -96,7 +96,10 @@ fn removal(run: &Session, group: GroupIndex, trouble: Period) -> Option<Row> {
 fn peak(run: &Session, group: GroupIndex, trouble: Period) -> Option<Row> {
     let (_, at) = run.accounts().groups.get(group.index())?.peak_backlog;
     let name = names::group(run.simulation().config(), group);
-    (trouble.from < at && at + RECOVERY < trouble.to)
+    // A command at the peak is the turning point, and it may have skipped the backlog.
+    let mut commands = run.changes_given().into_iter().map(|it| it.command.at);
+    let is_given = commands.any(|it| at <= it + PRECISION && it <= at + PRECISION);
+    (trouble.from < at && at + RECOVERY < trouble.to && !is_given)
         .then(|| Row::new(at, Kind::Step, &format!("`{name}` begins to catch up")))
 }
 

@@ -210,7 +210,12 @@ fn unexplained(run: &mut Run, pane: Pane) -> Option<String> {
     let why: String = chains.iter().map(joined).collect();
     let hot = flagged.filter(|_| pane == Pane::Partitions && chains.len() < CHAINS_MAX);
     let mut rows = hot.map(|line| line.split_whitespace().collect::<Vec<_>>());
-    let is_flagged = |row: &[&str]| row[0] != "▲" && row.iter().any(|word| word.ends_with('×'));
+    // A lane draws a stall with the same sign.
+    let is_ratio = |word: &&str| {
+        word.strip_suffix('×')
+            .is_some_and(|it| it.ends_with(char::is_numeric))
+    };
+    let is_flagged = |row: &[&str]| row[0] != "▲" && row.iter().any(is_ratio);
     let row = rows.find(|row| is_flagged(row) && !why.contains(row[0]))?;
     Some(format!("`w` ignores {row:?}: {why}"))
 }

@@ -493,5 +493,5 @@ fn the_removal_of_a_dead_member_is_a_turning_point() {
             .replace("topic = 't' }]\n", "topic = 't', members = 2 }]\n")
     ));
     let turn = "the group removes g/2: session.timeout.ms is up";
-    assert_tells(&record(&folder, "own.toml --auto"), &[turn, "caught up"]);
+    assert_tells(&record(&folder, "own.toml --auto"), &[turn]);
 }
