@@ -22,6 +22,7 @@ mod groups;
 mod harm;
 mod harm_causes;
 mod history;
+mod loss;
 mod mechanism;
 pub(crate) mod notes;
 mod partitioning;

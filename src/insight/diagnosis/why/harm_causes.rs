@@ -13,7 +13,6 @@ use crate::insight::observation::names;
 use crate::kafka::error::ErrorCode;
 use crate::kafka::exception::ExceptionClass as Java;
 use crate::kafka::rdkafka_error::RdkafkaError as Rdkafka;
-use crate::kafka::settings::Acks;
 use crate::sim::command::Command;
 use crate::sim::command::property::{PropertyOwner, RECORD_SIZE};
 use crate::sim::config::host::ClientIndex;
@@ -294,7 +293,7 @@ impl Context<'_> {
     }
 
     /// A size limit that the batches of a producer with `acks=0` can exceed.
-    fn silent_rejection(self, producer: ProducerIndex) -> Option<Explanation> {
+    pub(super) fn silent_rejection(self, producer: ProducerIndex) -> Option<Explanation> {
         let batch_size = self.simulation.client_settings(producer).batch_size();
         self.config().producers[producer.index()]
             .loads
@@ -388,66 +387,6 @@ impl Context<'_> {
             matches!(command, Command::Inject { partition, .. }
                 if self.writes_to(producer, partition.topic))
         })
-    }
-
-    fn loss(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
-        const LEADER_ONLY: &str =
-            "with acks=1, the leader acknowledges records that its followers lack";
-        let acks = self.simulation.client_settings(producer).acks();
-        let truncated = evidence.truncated.filter(|&(_, at)| {
-            acks != Some(Acks::None) || evidence.interrupted(None).is_none_or(|it| it.1 <= at)
-        });
-        let Some((partition, _)) = truncated else {
-            let cause = self
-                .earlier_fault(producer, evidence)
-                .or_else(|| self.silent_rejection(producer));
-            let cause = cause.unwrap_or_else(|| self.current_delay_cause(producer));
-            let text = match acks {
-                Some(Acks::None) => {
-                    "with acks=0, a record counts as delivered once it is written to the socket"
-                }
-                // A replaced leader goes on acknowledging, and truncates its log only later.
-                Some(Acks::Leader) => LEADER_ONLY,
-                _ => return cause,
-            };
-            return cause.after(Mechanism::WeakAcks, Link::now(text.to_owned()));
-        };
-        let view = self.simulation.partition_state(partition);
-        let settings = self.simulation.topic_settings(view.topic);
-        let cause = self.follow(Cause::Effect(Effect::Truncated(partition)));
-        let because = |mechanism, text: &str| cause.after(mechanism, Link::now(text.to_owned()));
-        match acks {
-            _ if view.replicas.len() == 1 => {
-                because(Mechanism::FewCopies, "the partition has only one replica")
-            }
-            Some(Acks::None) => because(
-                Mechanism::WeakAcks,
-                "with acks=0, the client waits for no replica",
-            ),
-            Some(Acks::Leader) => because(Mechanism::WeakAcks, LEADER_ONLY),
-            _ if settings.is_some_and(|it| it.unclean_leader_election) => because(
-                Mechanism::UncleanElection,
-                "unclean.leader.election.enable=true lets an out-of-sync replica lead",
-            ),
-            _ if self
-                .insight
-                .ledger()
-                .sites_of(partition)
-                .is_some_and(|it| it.unclean_epoch.is_some()) =>
-            {
-                because(
-                    Mechanism::UncleanElection,
-                    "an unclean election made an out-of-sync replica the leader",
-                )
-            }
-            _ => {
-                let text = format!(
-                    "acks=all waits only for the replicas that are in sync (min.insync.replicas={})",
-                    view.min_isr
-                );
-                because(Mechanism::FewCopies, &text)
-            }
-        }
     }
 
     fn abandonment(self, producer: ProducerIndex, evidence: &Evidence) -> Explanation {
@@ -601,7 +540,7 @@ impl Context<'_> {
     }
 
     /// A fault that holds a producer up, or anything else that delays it noticeably.
-    fn current_delay_cause(self, producer: ProducerIndex) -> Explanation {
+    pub(super) fn current_delay_cause(self, producer: ProducerIndex) -> Explanation {
         let cause = self.follow(self.delay_cause(producer));
         if cause.is_fault || self.delay(&self.simulation.producer(producer)).is_some() {
             return cause;
